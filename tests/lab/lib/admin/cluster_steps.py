@@ -49,10 +49,14 @@ class Drain(ForCluster):
                                                    or maybe(chance, 0.1, "--shutdown"))]
 
     def may_change(self, before, after):
+        return self.may_change_after_moves(before, set())
+
+    def may_change_after_moves(self, before, moved):
         """Only a VM that asks for it is stopped; none boots again."""
         vms = before.near_vms()
-        labels = {vm["together"] for vm in vms.values() if vm["node"] == self.given[0]} - {""}
-        return {(key, fact) for key, vm in vms.items() if vm["node"] == self.given[0] or vm["together"] in labels
+        there = {key for key, vm in vms.items() if vm["node"] == self.given[0] or key in moved}
+        labels = {vms[key]["together"] for key in there} - {""}
+        return {(key, fact) for key, vm in vms.items() if key in there or vm["together"] in labels
                 for fact in (LIFE if vm["drain"] == "stop" or self.has("--shutdown") else ["node"])}
 
     def judge(self, world, model, before, after):

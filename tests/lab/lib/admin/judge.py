@@ -68,9 +68,15 @@ class Judge:
         self.told, self.images = told, images  # the events of the turn; how each image was when it was last read
         self.said = said_by(steps)
         self.acting = [step for step in steps if has_acted(step) or len(steps) > 1]
-        self.allowed = set().union(*(step.may_change(before, after) for step in self.acting))
+        self.allowed = set().union(*map(self.reach_of, self.acting))
         if len(steps) > 1:
             self.allowed |= self.allowed_by_overlap()
+
+    def reach_of(self, step):
+        """The (key, fact) pairs that it may change, whichever step of the turn came first."""
+        moved = {key for other in self.steps if other is not step
+                 for key, fact in other.may_change(self.before, self.after) if fact == "node"}
+        return step.may_change(self.before, self.after) | step.may_change_after_moves(self.before, moved)
 
     def allowed_by_overlap(self):
         """A step that is disturbed may leave work for later. A death may meet a VM that the other step has moved."""
@@ -247,7 +253,7 @@ class Judge:
         """Beside another step, that holds for the facts which the other one cannot change."""
         key = self.before.key(step.vm)
         others = [other for other in self.steps if other is not step]
-        open_to = set().union(*(other.may_change(self.before, self.after) for other in others))
+        open_to = set().union(*map(self.reach_of, others))
         if any(other.is_fault for other in others):
             # A command is on record when it returns. A guest's deed may be lost with its node or its QEMU.
             open_to |= {(key, fact) for fact in (LIFE if isinstance(step, events.Deed) else LIFE - {"wanted"})}

@@ -110,6 +110,10 @@ class Step:
         return ({(before.key(self.vm), fact) for fact in self.changes}
                 | {(key, fact) for key in before.vms for fact in self.others})
 
+    def may_change_after_moves(self, before, moved):
+        """Further pairs, if another step may have brought the VMs with these keys to any node meanwhile."""
+        return set()
+
     def may_delete(self, before):
         """The keys of the VMs whose files may go."""
         return {before.key(self.vm)}
