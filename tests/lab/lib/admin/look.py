@@ -134,6 +134,8 @@ class Look:
             return
         if is_busy(record) or (record["backup"] or {}).get("job") or record["queued"]:
             raise Unrest(f"{name} is {record['state']} ({record['phase']}): {record['detail']}", name, True)
+        if record["phase"] == "run" and record["seen_reason"] == "unresponsive":
+            raise Unrest(f"the QEMU of {name} is called unresponsive, and no longer hangs", name, rule="status")
         if record["retry"] and record["retry"]["in_ms"]:
             raise Unrest(f"{name} is started again: {record['detail']}", name, True)
         if record["wanted"] == "running" and record["state"] in ("stopped", "saved") and not record["detail"] and not halt:
