@@ -500,6 +500,10 @@ static bool merge_is_awaited(struct apply *apply, const Wire__Vm *vm,
 	if ((snapshot && snapshot->stalled) ||
 	    (apply_has(apply, FEATURE_HALT_ENDS_BACKUP) && state_cluster(apply->state)->halt))
 		return false;
+	/* Its merge follows the start, for which there may be no node. */
+	if (apply_has(apply, FEATURE_DOWN_ENDS_BACKUP) && vm_is_to_start(vm) && !vm->parked &&
+	    *vm->detail)
+		return false;
 	return snapshots_are_busy(vm) ? !vm->disk_move
 				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
 }

@@ -89,6 +89,7 @@ enum feature {
 	FEATURE_SAVED_DISKS = 3,	/* saved memory keeps the disks that it was saved with */
 	FEATURE_HALT_ENDS_BACKUP = 3,	/* a backup does not await its merge in a stopped cluster */
 	FEATURE_HALT_ADDS_AT_ONCE = 3,	/* nor does the adding of a VM await its start */
+	FEATURE_DOWN_ENDS_BACKUP = 3,	/* a backup does not await the merge of a VM that is down */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

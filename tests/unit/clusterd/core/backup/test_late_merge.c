@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests merges of a backup's snapshot that a stop of the cluster or a drain puts off. */
+/* Tests merges of a backup's snapshot that a stop of the cluster, a drain or a crash puts off. */
 #include "clusterd/core/backup/backup.h"
 
 #include "base/mem.h"
@@ -100,6 +100,26 @@ static void test_merge_after_drain(void)
 	world_free(world);
 }
 
+static void test_vm_loses_node(void)
+{
+	struct world *world = world_with_store();
+
+	world_raise_level(world, FEATURE_DOWN_ENDS_BACKUP);
+	world_set(world, VM, "owners", "n2");
+	world_set_node(world, "n2", "placement", "no");
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	while (job_of(world)->state < BACKUP_STATE(COPYING))
+		world_tick(world);
+	world_copy_ends(world, VM, 2, WIRE__VM_REPORT__CAUSE__CRASHED);
+	world_settle(world, 30000);
+	CU_ASSERT(!job_of(world) && backup_operation(world)->outcome == OUTCOME(DONE));
+	CU_ASSERT(backups_points() == 1 && world_vm(world, VM)->n_snapshots == 1);
+	world_set_node(world, "n2", "placement", "yes");
+	world_settle(world, 30000);
+	CU_ASSERT(world_runs(world, VM) && is_tidy(world));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/backup/late_merge", { "cluster stop", test_cluster_stop },
 	  { "after late restore", test_merge_after_late_restore },
-	  { "after drain", test_merge_after_drain })
+	  { "after drain", test_merge_after_drain }, { "VM loses its node", test_vm_loses_node })
