@@ -176,6 +176,21 @@ json_t *arrival_request(const struct arrival *arrival)
 			 !field_is(arrival->restore.settings, "ha", "no"));
 }
 
+bool arrival_could_start(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_error)
+{
+	const char *text = field_text(verdict, "text"), *rest = strstr(text, "; it would wait");
+	_cleanup_(json_decrefp) json_t *status = NULL;
+
+	if (!ctl_ask_object(ctl, ctl_request("status"), &status, ret_error))
+		return false;
+	if (json_is_object(json_object_get(json_object_get(status, "cluster"), "halt")))
+		return site_refuse(ret_error, "wrong-state", "the VM would not start, because that "
+				   "cluster is stopped: type clusterctl cluster start there");
+	return *field_text(verdict, "node") ||
+	       site_refuse(ret_error, "no-capacity", "the VM would not start: %.*s",
+			   (int)(rest ? (size_t)(rest - text) : strlen(text)), text);
+}
+
 bool arrival_put_tpm(const struct arrival *arrival, char *directory, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *own = directory, *copy = NULL, *before = NULL;

@@ -36,6 +36,8 @@ void arrival_close(struct arrival *arrival);
 json_t *arrival_settings(const struct arrival *arrival, const struct copy *copy, const json_t *own);
 /* The request that adds the VM, stopped. */
 json_t *arrival_request(const struct arrival *arrival);
+/* Whether a node could start the VM, by the verdict on a plan that adds or edits it. */
+bool arrival_could_start(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_error);
 /* Puts the TPM's state into that directory, which it frees; NULL: the VM has no place for one. */
 bool arrival_put_tpm(const struct arrival *arrival, char *directory, struct ctl_error *ret_error);
 

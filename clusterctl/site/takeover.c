@@ -289,6 +289,7 @@ static bool await_old_vm(struct takeover *takeover, struct ctl_error *ret_error)
 static bool send_definition(const struct takeover *takeover, bool is_plan,
 			    struct ctl_error *ret_error)
 {
+	bool foresees_start = takeover->wish->is_plan && takeover->wish->starts;
 	json_t *essence = json_object_get(takeover->vm, "essence");
 	_cleanup_(json_decrefp) json_t *verdict = NULL;
 	json_t *request = takeover->vm ? json_pack("{s:s,s:s,s:s,s:O*}", "do", "vm-edit", "name",
@@ -300,12 +301,12 @@ static bool send_definition(const struct takeover *takeover, bool is_plan,
 	if (is_plan)
 		json_object_set_new(request, "plan", json_true());
 	/* A switch learns so that the VM would find no place, before it stops the VM. */
-	if (!takeover->vm && takeover->wish->is_plan && takeover->wish->is_handed &&
-	    takeover->wish->starts)
+	if (!takeover->vm && foresees_start)
 		json_object_set_new(request, "wanted", json_string("running"));
 	else if (!takeover->vm)
 		json_object_set_new(request, "away", json_true());
-	return ctl_change(takeover->ctl, request, &verdict, ret_error);
+	return ctl_change(takeover->ctl, request, &verdict, ret_error) &&
+	       (!foresees_start || arrival_could_start(takeover->ctl, verdict, ret_error));
 }
 
 /* The files may have taken hours. */

@@ -133,6 +133,15 @@ static bool stop_vm(struct change_of_sides *sides, struct ctl_error *ret_error)
 	       site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error);
 }
 
+/* A VM that is saved for a quick migration runs again in a moment, and has no detail. */
+static bool could_stop_vm(const struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	return !field_is(sides->vm, "phase", "saved") || !*field_text(sides->vm, "detail") ||
+	       site_refuse(ret_error, "wrong-state", "%s is saved, so it cannot be shut down: let "
+			   "it run first, or discard its memory with clusterctl vm stop %s --force",
+			   sides->name, sides->name);
+}
+
 static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 {
 	struct ctl *ctl = sides->ctl;
@@ -140,7 +149,8 @@ static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 
 	/* A point would wait for the end of all tries to start it. */
 	if (!replica_can_sync(sides->vm, peer_name(sides), ret_error) ||
-	    !peer_could_take(sides, false, ret_error) || (is_stuck && !stop_vm(sides, ret_error)))
+	    !could_stop_vm(sides, ret_error) || !peer_could_take(sides, false, ret_error) ||
+	    (is_stuck && !stop_vm(sides, ret_error)))
 		return false;
 	if (runs || !field_number(json_object_get(replica_to(sides->vm, peer_name(sides)), "sent"),
 				  "job")) {
@@ -322,7 +332,7 @@ static int show_plan(struct change_of_sides *sides)
 	if (replica_side_is(sides->vm, "here") &&
 	    (!replica_can_sync(sides->vm, peer_name(sides), &error) ||
 	     !peer_could_take(sides, field_number(sent, "job"), &error) ||
-	     !could_make_point(sides, &error)))
+	     !could_stop_vm(sides, &error) || !could_make_point(sides, &error)))
 		return ctl_fail(sides->ctl, &error);
 	if (replica_side_is(sides->vm, "here") && !field_number(sent, "job"))
 		json_array_append_new(

@@ -56,6 +56,18 @@ static bool add_test(struct arrival *arrival, const char *notes, bool is_plan,
 	return ctl_change(arrival->restore.import.ctl, request, &verdict, ret_error);
 }
 
+/* Only a plan fails for this: a test that does not start can be made smaller, and started then. */
+static bool test_could_start(struct arrival *arrival, struct ctl_error *ret_error)
+{
+	struct ctl *ctl = arrival->restore.import.ctl;
+	_cleanup_(json_decrefp) json_t *verdict = NULL;
+	json_t *request = arrival_request(arrival);
+
+	json_object_update_new(request, json_pack("{s:s,s:b}", "wanted", "running", "plan", true));
+	return ctl_change(ctl, request, &verdict, ret_error) &&
+	       arrival_could_start(ctl, verdict, ret_error);
+}
+
 static bool make_test(struct site *site, const struct copy *copy, const struct arrival_wish *wish,
 		      const char *notes, struct ctl_error *ret_error)
 {
@@ -65,11 +77,12 @@ static bool make_test(struct site *site, const struct copy *copy, const struct a
 	_cleanup_(backup_closep) int lock = -1;
 
 	if (!site_lock_await(site->ctl, copy->path, SITE_LOCK_POINTS, &lock, ret_error) ||
-	    !arrival_open(&arrival, site->ctl, copy, wish, ret_error) ||
-	    !add_test(&arrival, notes, true, ret_error))
+	    !arrival_open(&arrival, site->ctl, copy, wish, ret_error))
 		return false;
 	if (wish->is_plan)
-		return true;
+		return test_could_start(&arrival, ret_error);
+	if (!add_test(&arrival, notes, true, ret_error))
+		return false;
 	if (!restore_make_files(restore, ret_error) ||
 	    !arrival_put_tpm(&arrival, restore_tpm_directory(restore), ret_error) ||
 	    !add_test(&arrival, notes, false, ret_error)) {

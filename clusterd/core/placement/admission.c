@@ -16,6 +16,7 @@
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/projected.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "messages/judge.h"
@@ -362,6 +363,21 @@ static void say_unchecked(const struct state *state, const Wire__Vm *vm, uint32_
 	}
 }
 
+/* A switch asks this of the definition that comes back, before the other site stops the VM. */
+static uint32_t say_place_on_return(const struct state *state, const struct loads *loads,
+				    uint64_t ready, const Wire__Vm *vm, struct buf *text)
+{
+	Wire__Vm returned = *vm;
+	char why[600] = "";
+	uint32_t node;
+
+	returned.unfit_nodes = 0;
+	node = place_one(state, loads, ready, &returned, 0, why, sizeof(why));
+	if (!node)
+		add_part(text, "%s; it would wait if it came back now", why);
+	return node;
+}
+
 static void say_cover(const struct loss *loss, struct buf *text)
 {
 	if (loss->losses == 0 || loss->worse)
@@ -432,11 +448,21 @@ static bool would_not_park(const struct state *state, const struct loads *loads,
 	return true;
 }
 
+static bool starts_failed_vm(const struct state *state, const Wire__Command *command)
+{
+	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_WANT
+				     ? state_vm_named(state, command->vm_want->name)
+				     : NULL;
+
+	return vm && vm->phase == WIRE__VM__PHASE__FAILED;
+}
+
 Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
 				 const Wire__Command *command)
 {
 	const ProtobufCMessage *record = edited_record(state, command);
 	_cleanup_(wire_freep) ProtobufCMessage *before = record ? wire_dup(record) : NULL;
+	bool had_failed = starts_failed_vm(state, command);
 	Wire__Verdict *verdict = apply_try(state, command);
 	_cleanup_(buf_free) struct buf text = { 0 };
 	const char *name = affected_vm_name(command);
@@ -462,6 +488,11 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	projected_make(state, loads, ready, &after);
 	if (vm && projected_counts(vm))
 		verdict->node = say_place(state, loads, ready, &after, vm, &text);
+	else if (vm && command->body_case == WIRE__COMMAND__BODY_VM_EDIT &&
+		 site_state(vm) == SITE_STATE(AWAY))
+		verdict->node = say_place_on_return(state, loads, ready, vm, &text);
+	if (vm && had_failed && *vm->image && verdict->node)
+		add_part(&text, "that holds only if its saved memory can be restored this time");
 	if (vm && verdict->node && command->body_case == WIRE__COMMAND__BODY_VM_ADD)
 		say_unchecked(state, vm, verdict->node, &text);
 	state_end(state, true);

@@ -22,6 +22,14 @@ has_true_point() { # FROM TO LOW
 	$2 has_ballast "$point"
 }
 
+refused_without_node() { # FROM TO
+	local node
+	for node in n1 n2; do done_ "$2" ctl node set $node placement=no; done
+	refused 1 "would not start: .*takes no VMs" "$1" ctl replica switch $name
+	equal "its state at the $1 site" running "$($1 vm_of $name 'd["state"]')"
+	for node in n1 n2; do done_ "$2" ctl node set $node placement=yes; done
+}
+
 switch_sites() { # FROM TO asked|unasked: how the first point comes back
 	local boots bytes last known
 	boots=$($2 step_boots) bytes=$(line_bytes) known=$($2 step_in "$($2 newest_point)")
@@ -79,7 +87,9 @@ refused 1 "replica switch" far ctl replica failover $name --yes $name
 far no_vm || fail "the far site has a VM"
 
 note "a switch there and back"
+refused_without_node near far
 switch_sites near far unasked
+refused_without_node far near
 switch_sites far near asked
 
 note "a failover while only the line is dead"

@@ -153,10 +153,13 @@ static void serve_daemon(int fd)
 			json_object_iter(json_object_get(request, "command")));
 		_cleanup_(freep) char *data = prepared(request, body ?: field_text(request, "do"));
 		bool is_plain = !data || field_true(request, "plan");
+		const char *plain = !field_true(request, "plan") ? "{}"
+				    : holds("@/says/nodes", "full") ? "{\"text\":\"b1 is full\"}"
+								    : "{\"node\":\"b1\"}";
 		_cleanup_(freep) char *reply =
 			!is_plain && *data == '!'
 				? mem_printf(NO("%s", "the daemon says no"), data + 1)
-				: mem_printf(OK("%s"), is_plain ? "{}" : data);
+				: mem_printf(OK("%s"), is_plain ? plain : data);
 
 		if (!is_plain && strstr(data, "interrupts"))
 			interrupt_client(fd);
@@ -396,6 +399,9 @@ static void test_add(void)
 	RUN("replica switch web1", 1, "has not left this site");
 	CU_ASSERT(!WAS_ASKED("vm_want") && !WAS_ASKED("vm-backup"));
 
+	put("@/says/vm", RECORD("/a", SITE("here", "0", "") ",`phase`:`saved`,`detail`:`no node`"));
+	RUN("replica switch web1", 1, "is saved, so it cannot be shut down");
+
 	/* A VM that does not start would take no snapshot, so it is stopped first. */
 	put("@/says/peer-check", "{`ok`:true}");
 	put("@/says/vm", "{`name`:`web1`,`uuid`:`" UUID "`,`wanted`:`running`,`state`:`starting`,"
@@ -429,6 +435,25 @@ static void test_away(void)
 }
 
 /* ---- the receiver ---- */
+
+static void test_would_not_start(void)
+{
+	for (int is_stopped = 0; is_stopped < 2; is_stopped++) {
+		const char *why = is_stopped ? "that cluster is stopped" : "not start: b1 is full";
+
+		set_up();
+		AGREES(ABOUT("check", ",`for`:`take`,`start`:true"));
+		if (is_stopped)
+			put("@/says/status", "{`current`:true,`cluster`:{`halt`:{}}}");
+		else
+			put("@/says/nodes", "[{`name`:`full`,`facts`:{`bridges`:[`br0`]}}]");
+		AGREES(ABOUT("check", ",`for`:`take`"));
+		ANSWERS(ABOUT("check", ",`for`:`take`,`start`:true"), why);
+		put("@/says/vm", "!no-such");
+		RUN("replica test web1 --plan", 1, why);
+		RUN("replica failover web1 --plan", 1, why);
+	}
+}
 
 static void test_questions(void)
 {
@@ -815,7 +840,8 @@ static void test_trial(void)
 }
 
 UNIT_MAIN("clusterctl/cmd/replica", { "peers", test_peers }, { "add", test_add },
-	  { "away", test_away }, { "questions", test_questions }, { "standby", test_standby },
+	  { "away", test_away }, { "questions", test_questions },
+	  { "would not start", test_would_not_start }, { "standby", test_standby },
 	  { "namesakes", test_namesakes },
 	  { "failover", test_failover }, { "earlier point", test_earlier_point },
 	  { "take in place", test_take_in_place }, { "old files", test_old_files },
