@@ -24,6 +24,8 @@ PAIRS = 0.38
 DELAYS_S = [0, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.6]
 # For so many steps some kinds are drawn more often than usual, so that features meet each other repeatedly.
 SEASON = 40
+BLOCKS_AT_ONCE = 64  # in one request of guest/servant.c
+COPYING = ("vm snapshot add", "vm backup now", "replica add", "replica sync", "replica resume")
 
 
 class Turn:
@@ -58,6 +60,10 @@ def clash(first, second, shape):
             or meet(events.NodeDies, (cluster_steps.Disarm, cluster_steps.ClusterStop, cluster_steps.FenceTest, cluster_steps.FenceAdd,
                                       cluster_steps.Maintenance))
             or meet(life_steps.Add, (events.VolumeFills, events.StorageStalls)) or meet(cluster_steps.VolumeRemove, object)
+            # A copy may have the first requests of a long write. A saved VM would wait for its bridge until a later turn.
+            or any(isinstance(one, events.Write) and one.args["count"] > BLOCKS_AT_ONCE and one.vm == other.vm and other.command in COPYING
+                   or one.command == events.BridgeGoes.command and other.has("--quick")
+                   for one, other in ((first, second), (second, first)))
             or unmounts and meet(cluster_steps.VolumeOffline, (life_steps.Add, events.NodeDies, events.ServiceRestarts,
                                                                cluster_steps.VolumeOffline)))
 

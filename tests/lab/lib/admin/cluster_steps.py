@@ -49,15 +49,15 @@ class Drain(ForCluster):
                                                    or maybe(chance, 0.1, "--shutdown"))]
 
     def may_change(self, before, after):
-        return self.may_change_after_moves(before, set())
+        return self.may_change_after_moves(before, after, set())
 
-    def may_change_after_moves(self, before, moved):
+    def may_change_after_moves(self, before, after, moved):
         """Only a VM that asks for it is stopped; none boots again."""
         vms = before.near_vms()
         there = {key for key, vm in vms.items() if vm["node"] == self.given[0] or key in moved}
         labels = {vms[key]["together"] for key in there} - {""}
         return {(key, fact) for key, vm in vms.items() if key in there or vm["together"] in labels
-                for fact in (LIFE if vm["drain"] == "stop" or self.has("--shutdown") else ["node"])}
+                for fact in (LIFE if "stop" in (vm["drain"], after.vms.get(key, vm)["drain"]) or self.has("--shutdown") else ["node"])}
 
     def judge(self, world, model, before, after):
         for vm in after.near_vms().values():

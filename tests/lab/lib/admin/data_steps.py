@@ -7,6 +7,8 @@ from .world import bare
 
 OBSTACLES = ("exists", "busy", "wrong-state", "no-capacity")
 
+REVERTED = "reverted all the same"
+
 
 class SnapshotAdd(Step):
     command, weight, changes = "vm snapshot add", 5, {"snapshots"}
@@ -61,9 +63,13 @@ class SnapshotRevert(Step):
         if then := model.hardware.get((before.key(self.vm), self.given[0])):
             self.carries_over(then, after.vm(self.vm), [*COPIED, "nics"])
 
+    @property
+    def in_parts(self):
+        return REVERTED in self.answer.text
+
     def judge_failure(self, before):
-        if "reverted all the same" in self.answer.text and "No such file" in self.answer.text:
-            self.wrong("data", "it has discarded the data, although a file of the snapshot was missing")
+        if self.in_parts and ("No such file" in self.answer.text or not before.troubles["damaged"]):
+            self.wrong("data", "it has discarded the data, although it could have known that the VM would not start")
 
     def learn(self, model, before, after):
         model.take_over(before.key(self.vm), (before.key(self.vm), self.given[0]))
@@ -206,4 +212,7 @@ class BackupRestore(OnPoint, Creating):
         if "new" in self.args and not before.vm(self.args["new"]):
             model.take_over(after.key(self.args["new"]), (bare(self.key), self.point))
         elif self.has("--in-place"):
-            model.take_over(self.key, (bare(self.key), self.point), self.value("--disk"))
+            # The model of a point also has a disk that waited for the next start, and which the point lacks.
+            for disk in before.points.get(self.key, {}).get(self.point, {}).get("disks", []):
+                if self.value("--disk") in (None, disk["target"]):
+                    model.take_over(self.key, (bare(self.key), self.point), disk["target"])

@@ -4,6 +4,7 @@ import itertools
 import re
 
 from . import data_steps, events, inside
+from .data_steps import REVERTED
 from .finding import Finding
 from .guests import Silent
 from .look import replicas_of
@@ -76,7 +77,7 @@ class Judge:
         """The (key, fact) pairs that it may change, whichever step of the turn came first."""
         moved = {key for other in self.steps if other is not step
                  for key, fact in other.may_change(self.before, self.after) if fact == "node"}
-        return step.may_change(self.before, self.after) | step.may_change_after_moves(self.before, moved)
+        return step.may_change(self.before, self.after) | step.may_change_after_moves(self.before, self.after, moved)
 
     def allowed_by_overlap(self):
         """A step that is disturbed may leave work for later. A death may meet a VM that the other step has moved."""
@@ -129,6 +130,8 @@ class Judge:
         for fact, was in before.cluster.items():
             if fact == "drained" and any(isinstance(step, events.NodeDies) for step in self.steps):
                 booted = {step.args.get("node") for step in self.steps} & {node["name"] for node in before.nodes if node["until_boot"]}
+                if any(step.command == "a node is cut off" for step in self.steps) and "being fenced" not in self.told:
+                    booted &= set(was) - set(after.cluster[fact])  # an empty node need not have been switched off
                 was = [node for node in was if node not in booted]
             if was != after.cluster[fact] and not any(fact in step.cluster for step in self.acting):
                 now = after.cluster[fact]
@@ -241,8 +244,11 @@ class Judge:
         unchecked = re.search(r"that holds only if \S+ has (\S+),", step.plan.text)
         if step.is_refused_by_node(self.before) or unchecked and f"has no {unchecked[1]}" in step.answer.text:
             return True
-        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old \S+ has snapshots|no node )", step.answer.text):
+        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old \S+ has snapshots|the VM would not start)",
+                                                              step.answer.text):
             return True  # the peer tries the takeover only with a restore point
+        if self.before.troubles["damaged"] and ("memory can be restored this time" in step.plan.text or REVERTED in step.answer.text):
+            return True  # only QEMU finds out whether saved memory is whole
         if "cannot leave, and" in step.plan.text:
             return "so it is stopped" in step.answer.text  # a drain for a shutdown, whose plan fails as a warning
         if step.plan.status:
@@ -258,6 +264,9 @@ class Judge:
             # A command is on record when it returns. A guest's deed may be lost with its node or its QEMU.
             open_to |= {(key, fact) for fact in (LIFE if isinstance(step, events.Deed) else LIFE - {"wanted"})}
         now = self.after.vms.get(key)
+        if isinstance(step, events.GuestPowersOff) and now and now["boot"] != self.before.vms[key]["boot"] and any(
+                other.command in ("vm reboot", "vm reset") and other.vm == step.vm and not other.answer.status for other in others):
+            open_to.add((key, "wanted"))  # libvirt makes a reset of the power-off that follows its reboot
         for fact, value in step.effect(self.before, self.after).items() if now and (key, "exists") not in open_to else ():
             if now[fact] != value and (key, fact) not in open_to and now[fact] != "nospace" and not (
                     fact == "snapshots" and set(value) ^ set(now[fact]) <= set(self.before.vms[key]["stalled"]) - set(step.given)):
@@ -276,6 +285,7 @@ class Judge:
                 for path in re.findall(r"/[\w/@.-]*\w", line):
                     for key, files in self.after.uses.items():
                         prefix = step.site(self.world).prefix + path
+                        prefix = twin(prefix) if line.startswith("Its old files at ") else prefix
                         if any(file == prefix or file.startswith(f"{prefix}/") for file in files & self.after.files) \
                                 and bare(self.after.vms[key]["name"]) not in line.replace(path, ""):
                             step.wrong("advice", f"it advises to delete {path}, which {self.after.vms[key]['name']} needs")

@@ -99,7 +99,9 @@ class Step:
         if self.answer.status == 0 and before.key(self.vm) and not self.is_request and not replicas_of(before.record(self.vm)):
             try:
                 record = world.site_of(self.vm).ask(do="vm", name=before.record(self.vm)["uuid"])
-                self.at_return = record["state"] if is_busy(record) else None
+                resumes_merge = self.command in ("vm start", "vm resume") and before.vm(self.vm)["stalled"] \
+                    and (record["phase"], record["action"]) == ("run", "snapshot")
+                self.at_return = record["state"] if is_busy(record) and not resumes_merge else None
             except (OSError, ValueError, RuntimeError):
                 pass  # it is removed
 
@@ -110,7 +112,7 @@ class Step:
         return ({(before.key(self.vm), fact) for fact in self.changes}
                 | {(key, fact) for key in before.vms for fact in self.others})
 
-    def may_change_after_moves(self, before, moved):
+    def may_change_after_moves(self, before, after, moved):
         """Further pairs, if another step may have brought the VMs with these keys to any node meanwhile."""
         return set()
 
