@@ -13,6 +13,7 @@
 #include "clusterd/core/vm/snapshot/apply_private.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "messages/backup.h"
+#include "messages/cluster.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 #include "wire/message.h"
@@ -500,9 +501,9 @@ static bool merge_is_awaited(struct apply *apply, const Wire__Vm *vm,
 	if ((snapshot && snapshot->stalled) ||
 	    (apply_has(apply, FEATURE_HALT_ENDS_BACKUP) && state_cluster(apply->state)->halt))
 		return false;
-	/* Its merge follows the start, for which there may be no node. */
+	/* Its merge follows the start, for which there is no node. */
 	if (apply_has(apply, FEATURE_DOWN_ENDS_BACKUP) && vm_is_to_start(vm) && !vm->parked &&
-	    *vm->detail)
+	    message_is(vm->detail, MSG_PLACE_NONE))
 		return false;
 	return snapshots_are_busy(vm) ? !vm->disk_move
 				      : snapshot && snapshot->state == SNAPSHOT_STATE(READY);
