@@ -186,7 +186,8 @@ bool arrival_could_start(struct ctl *ctl, const json_t *verdict, struct ctl_erro
 	if (json_is_object(json_object_get(json_object_get(status, "cluster"), "halt")))
 		return site_refuse(ret_error, "wrong-state", "the VM would not start, because that "
 				   "cluster is stopped: type clusterctl cluster start there");
-	return *field_text(verdict, "node") ||
+	/* A plan that leaves the VM waiting is no refusal, and only its text tells. */
+	return !strstr(text, " would wait ") ||
 	       site_refuse(ret_error, "no-capacity", "the VM would not start: %.*s",
 			   (int)(rest ? (size_t)(rest - text) : strlen(text)), text);
 }

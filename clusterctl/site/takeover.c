@@ -388,6 +388,9 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 		restore->import.xml = mem_strdup(field_text(takeover->note, "xml"));
 		json_object_set_new(takeover->note, "starts", json_boolean(wish->starts));
 		json_object_set_new(takeover->note, "term", json_integer(wish->term));
+		if (wish->is_plan && !(takeover->vm && field_true(takeover->note, "adds")) &&
+		    !send_definition(takeover, true, ret_error))
+			return false;
 	} else if (!send_definition(takeover, true, ret_error) ||
 		   (!wish->is_plan && !make_files(takeover, volume, ret_error))) {
 		return false;

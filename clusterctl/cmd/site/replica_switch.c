@@ -95,7 +95,10 @@ static bool has_run(const struct change_of_sides *sides)
 		field_number(note, "generation") == field_number(sides->vm, "generation"));
 }
 
-/* with_point: the peer also tries the definition of its newest point. */
+/*
+ * with_point: the peer also tries the definition of its newest point. A VM that is off by now loses
+ * nothing if the peer cannot start it.
+ */
 static bool peer_could_take(struct change_of_sides *sides, bool with_point,
 			    struct ctl_error *ret_error)
 {
@@ -108,7 +111,8 @@ static bool peer_could_take(struct change_of_sides *sides, bool with_point,
 		return false;
 	json_object_update_new(question,
 			       json_pack("{s:s,s:I,s:b}", "for", with_point ? "take" : "add",
-					 "term", present_term(sides), "start", sides->starts));
+					 "term", present_term(sides), "start",
+					 is_meant_to_run(sides->vm)));
 	if (peer_call(sides->ctl, sides->peer, question, &answer, ret_error))
 		return true;
 	peer_call_failed_harmlessly(ret_error);

@@ -364,18 +364,16 @@ static void say_unchecked(const struct state *state, const Wire__Vm *vm, uint32_
 }
 
 /* A switch asks this of the definition that comes back, before the other site stops the VM. */
-static uint32_t say_place_on_return(const struct state *state, const struct loads *loads,
-				    uint64_t ready, const Wire__Vm *vm, struct buf *text)
+static void say_no_return(const struct state *state, const struct loads *loads, uint64_t ready,
+			  const Wire__Vm *vm, struct buf *text)
 {
 	Wire__Vm returned = *vm;
 	char why[600] = "";
-	uint32_t node;
 
 	returned.unfit_nodes = 0;
-	node = place_one(state, loads, ready, &returned, 0, why, sizeof(why));
-	if (!node)
+	if (site_state(vm) == SITE_STATE(AWAY) &&
+	    !place_one(state, loads, ready, &returned, 0, why, sizeof(why)))
 		add_part(text, "%s; it would wait if it came back now", why);
-	return node;
 }
 
 static void say_cover(const struct loss *loss, struct buf *text)
@@ -479,8 +477,10 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 		state_end(state, true);
 		return verdict;
 	}
+	if (vm && command->body_case == WIRE__COMMAND__BODY_VM_EDIT)
+		say_no_return(state, loads, ready, vm, &text);
 	record = edited_record(state, command);
-	if (before && record && wire_equal(before, record)) {
+	if (!text.len && before && record && wire_equal(before, record)) {
 		state_end(state, true);
 		record_text(&verdict->text, MSG_PLAN_SAME);
 		return verdict;
@@ -488,9 +488,6 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	projected_make(state, loads, ready, &after);
 	if (vm && projected_counts(vm))
 		verdict->node = say_place(state, loads, ready, &after, vm, &text);
-	else if (vm && command->body_case == WIRE__COMMAND__BODY_VM_EDIT &&
-		 site_state(vm) == SITE_STATE(AWAY))
-		verdict->node = say_place_on_return(state, loads, ready, vm, &text);
 	if (vm && had_failed && *vm->image && verdict->node)
 		add_part(&text, "that holds only if its saved memory can be restored this time");
 	if (vm && verdict->node && command->body_case == WIRE__COMMAND__BODY_VM_ADD)

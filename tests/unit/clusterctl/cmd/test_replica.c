@@ -153,9 +153,9 @@ static void serve_daemon(int fd)
 			json_object_iter(json_object_get(request, "command")));
 		_cleanup_(freep) char *data = prepared(request, body ?: field_text(request, "do"));
 		bool is_plain = !data || field_true(request, "plan");
-		const char *plain = !field_true(request, "plan") ? "{}"
-				    : holds("@/says/nodes", "full") ? "{\"text\":\"b1 is full\"}"
-								    : "{\"node\":\"b1\"}";
+		const char *plain = field_true(request, "plan") && holds("@/says/nodes", "full")
+					    ? "{\"text\":\"b1 is full; it would wait for it\"}"
+					    : "{}";
 		_cleanup_(freep) char *reply =
 			!is_plain && *data == '!'
 				? mem_printf(NO("%s", "the daemon says no"), data + 1)
