@@ -68,7 +68,7 @@ class SnapshotRevert(Step):
         return REVERTED in self.answer.text
 
     def judge_failure(self, before):
-        if self.in_parts and ("No such file" in self.answer.text or not before.troubles["damaged"]):
+        if self.in_parts and ("No such file" in self.answer.text or not before.has_damaged_file(self.vm)):
             self.wrong("data", "it has discarded the data, although it could have known that the VM would not start")
 
     def learn(self, model, before, after):

@@ -247,7 +247,7 @@ class Judge:
         if "may still refuse" in step.plan.text and re.search(r" refuses: (the old \S+ has snapshots|the VM would not start)",
                                                               step.answer.text):
             return True  # the peer tries the takeover only with a restore point
-        if self.before.troubles["damaged"] and ("memory can be restored this time" in step.plan.text or REVERTED in step.answer.text):
+        if self.before.has_damaged_file(step.vm) and ("can be restored this time" in step.plan.text or REVERTED in step.answer.text):
             return True  # only QEMU finds out whether saved memory is whole
         if "cannot leave, and" in step.plan.text:
             return "so it is stopped" in step.answer.text  # a drain for a shutdown, whose plan fails as a warning

@@ -179,6 +179,9 @@ class Look:
                 if one[rule] and one[rule] == other[rule] and (one["node"] == other["node"]) == (rule == "apart")
                 and (rule, one[rule]) not in loose}
 
+    def has_damaged_file(self, name):
+        return not set(self.troubles["damaged"]).isdisjoint(self.uses.get(self.key(name), ()))
+
     def mark(self):
         """Two looks with the same mark have seen the same."""
         return self.vms, [(record["generation"], record["since_ms"], record["essence"], record["live"]) for record in self.records.values()]
