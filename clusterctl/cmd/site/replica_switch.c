@@ -188,6 +188,12 @@ static bool hand(struct change_of_sides *sides, struct ctl_error *ret_error)
 	       site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error);
 }
 
+static bool refuse_yielded(const struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	return site_refuse(ret_error, "wrong-state", "%s has taken %s by a failover: its last "
+			   "changes are only on its disks here", peer_name(sides), sides->name);
+}
+
 /* replica stay ends the asking. Without a point the peer only finishes what it has begun. */
 static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 			struct ctl_error *ret_error)
@@ -216,9 +222,7 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 			return false;
 	}
 	if (has_yielded(sides))
-		return site_refuse(ret_error, "wrong-state", "%s has taken %s by a failover: its "
-				   "last changes are only on its disks here", peer_name(sides),
-				   sides->name);
+		return refuse_yielded(sides, ret_error);
 	return site_refuse(ret_error, "wrong-state", "%s was told to stay", sides->name);
 }
 
@@ -333,6 +337,9 @@ static int show_plan(struct change_of_sides *sides)
 	const json_t *sent = json_object_get(replica_to(sides->vm, peer_name(sides)), "sent");
 	struct ctl_error error = { 0 };
 
+	if (replica_side_is(sides->vm, "away") && has_yielded(sides) &&
+	    !refuse_yielded(sides, &error))
+		return ctl_fail(sides->ctl, &error);
 	if (replica_side_is(sides->vm, "here") &&
 	    (!replica_can_sync(sides->vm, peer_name(sides), &error) ||
 	     !peer_could_take(sides, field_number(sent, "job"), &error) ||

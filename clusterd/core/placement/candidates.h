@@ -5,6 +5,7 @@
 /*
  * Candidates: the nodes on which each VM could start, by all that place_start_blocked() looks at,
  * for all VMs at once. To ask that of 8000 VMs and 64 nodes one by one would stall the daemon.
+ * Only place_taken_over() is left out.
  */
 
 #include "clusterd/core/state/state.h"

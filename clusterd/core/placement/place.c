@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/usage.h"
+#include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
@@ -24,6 +25,7 @@
 #include "messages/cluster.h"
 #include "messages/judge.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "placement/explain.h"
 #include "placement/place.h"
 #include "wire/limits.h"
@@ -232,11 +234,23 @@ const char *place_node_lacks(const struct state *state, uint64_t ready, const Wi
 	return why ? why : unfit_reason(vm, node, room, size);
 }
 
+const char *place_taken_over(const struct state *state, const Wire__Vm *vm, char *room, size_t size)
+{
+	const Wire__Replica *replica = site_cluster_replica(state, vm);
+
+	if (site_state(vm) == SITE_STATE(AWAY) || !replica_outranks(vm, replica))
+		return NULL;
+	snprintf(room, size, MSG_PLACE_TAKEN_OVER, site_peer_name(state, replica), vm->name);
+	return room;
+}
+
 const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 				const Wire__Node *node, char *room, size_t size)
 {
-	const char *why = place_node_lacks(state, ready, vm, node, room, size);
+	const char *why = place_taken_over(state, vm, room, size);
 
+	if (!why)
+		why = place_node_lacks(state, ready, vm, node, room, size);
 	return why ? why : needed_files_against(state, vm, NEEDED_TO_START, node, room, size);
 }
 

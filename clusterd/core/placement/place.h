@@ -30,6 +30,12 @@ const char *place_start_blocked(const struct state *state, uint64_t ready, const
 				const Wire__Node *node, char *room, size_t size);
 const char *place_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			  const Wire__Node *node, char *room, size_t size);
+/*
+ * NULL, or why no node starts or restores it: the guest runs at both sites, and this one gives it
+ * up as soon as it stands still. Its room for a failover is kept, for the site may take it back.
+ */
+const char *place_taken_over(const struct state *state, const Wire__Vm *vm, char *room,
+			     size_t size);
 /* The part of place_start_blocked() that is the same for all VMs with the same needs. */
 const char *place_node_lacks(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			     const Wire__Node *node, char *room, size_t size);

@@ -48,6 +48,8 @@ static Wire__AgentReply__Code check_result(const struct vm_context *context,
 	const Wire__Node *self = state_node(core->state, core->node);
 	char room[WIRE_TEXT_MAX];
 
+	if (place_taken_over(core->state, context->vm, room, sizeof(room)))
+		return WIRE__AGENT_REPLY__CODE__UNFIT;
 	if (done->code != WIRE__AGENT_REPLY__CODE__REFUSED)
 		return done->code;
 	if (self && self->facts && (self->facts->n_bridges >= WIRE_LIST_MAX ||
@@ -64,11 +66,16 @@ static Wire__AgentReply__Code check_result(const struct vm_context *context,
 	return WIRE__AGENT_REPLY__CODE__UNFIT;
 }
 
-static char *obstacle_of(const struct exec_done *done, Wire__AgentReply__Code code)
+static char *obstacle_of(const struct vm_context *context, const struct exec_done *done,
+			 Wire__AgentReply__Code code)
 {
-	char *text = message_cut(code == WIRE__AGENT_REPLY__CODE__UNFIT ? done->text : "",
-				 OBSTACLE_MAX);
+	const struct core *core = context->core;
+	char room[OBSTACLE_MAX], *text;
 
+	if (place_taken_over(core->state, context->vm, room, sizeof(room)))
+		return mem_printf(MSG_VM_OBSTACLE_ON_NODE, node_name(core->state, core->node),
+				  room);
+	text = message_cut(code == WIRE__AGENT_REPLY__CODE__UNFIT ? done->text : "", OBSTACLE_MAX);
 	wire_text_line(text);
 	return text;
 }
@@ -101,7 +108,7 @@ void exec_tell_way_on(struct vm_context *context)
 	/* An older version then takes it for no migration, and for no work on a disk. */
 	result.job = UINT64_MAX;
 	result.checked_for = op;
-	obstacle = obstacle_of(done, code);
+	obstacle = obstacle_of(context, done, code);
 	result.obstacle = obstacle;
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
 	news.progress = &result;
@@ -147,7 +154,7 @@ bool exec_may_restart(struct vm_context *context, uint64_t key)
 	if (context->local->way_on.refused == key)
 		return false;
 	context->local->way_on.refused = key;
-	obstacle = obstacle_of(done, code);
+	obstacle = obstacle_of(context, done, code);
 	text = mem_printf(MSG_VM_HANG_NO_RESTART, obstacle);
 	propose_warning(context, text);
 	return false;

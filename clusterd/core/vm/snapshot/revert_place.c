@@ -17,10 +17,12 @@ static const char *revert_obstacle(const struct state *state, const struct loads
 {
 	const Wire__Vm *vm = state_vm(state, reverted->id);
 	uint64_t freed_mib = node->id == vm->owner ? vm_in_force(vm)->memory_mib : 0;
-	const char *why = place_blocked(state, ready, reverted, node, room, size);
+	const char *why = place_taken_over(state, vm, room, size);
 	Wire__Essence more = *reverted->essence;
 	Wire__Vm grown = *reverted;
 
+	if (!why)
+		why = place_blocked(state, ready, reverted, node, room, size);
 	if (!why)
 		why = place_rival(state, reverted, (uint32_t)node->id, room, size);
 	/* Memory is restored on the VM's last node, wherever its partners are. */

@@ -432,6 +432,8 @@ static void test_away(void)
 	       RECORD("/a", SITE("here", "3", "") ",`snapshots`:[{`name`:`s1`}]"));
 	RUN("replica switch web1 --plan", 0, "vm snapshot remove web1 s1");
 	RUN("replica switch web1 --plan", 0, "so paris may still refuse web1");
+	has_vm(WORD("away", "3", "paris"), RECORD("/a", SITE("away", "3", ",`yielded`:true")));
+	RUN("replica switch web1 --plan", 1, "has taken web1 by a failover");
 }
 
 /* ---- the receiver ---- */

@@ -7,6 +7,7 @@
 #include "clusterd/control/view_site.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/placement/place.h"
 #include "messages/backup.h"
 #include "messages/cluster.h"
 #include "messages/retention.h"
@@ -478,6 +479,30 @@ static void test_dead_site_returns(void)
 	world_free(world);
 }
 
+static bool has_node_to_restart(struct world *world)
+{
+	const struct state *state = core_state(world_core(world, 1));
+	char room[300];
+
+	return !place_start_blocked(state, UINT64_MAX, world_vm(world, VM), state_node(state, 1),
+				    room, sizeof(room));
+}
+
+/* Protection, headroom and drains ask this. */
+static void test_taken_over_has_no_restart(void)
+{
+	struct world *world = world_with_replica();
+
+	CU_ASSERT(has_node_to_restart(world));
+	peers_say(world_vm(world, VM)->uuid, SITE_THERE(RUNS), 1);
+	world_settle(world, 120000);
+	CU_ASSERT(world_runs(world, VM) && !has_node_to_restart(world));
+	DONE(command(world, "cluster_stop", json_pack("{s:b}", "save", true)));
+	world_settle(world, 120000);
+	CU_ASSERT(world_runs(world, VM));
+	world_free(world);
+}
+
 static void test_one_node_survives(void)
 {
 	struct world *world = world_with_replica();
@@ -565,4 +590,5 @@ UNIT_MAIN("clusterd/core/site/replicas", { "interval", test_interval },
 	  { "points hide no failure", test_points_hide_no_failure }, { "arrival", test_arrival },
 	  { "old records", test_old_records }, { "no way around force", test_no_way_around_force },
 	  { "one node survives", test_one_node_survives }, { "room", test_room },
-	  { "refused", test_refused })
+	  { "refused", test_refused },
+	  { "taken over", test_taken_over_has_no_restart })
