@@ -5,3 +5,4 @@
 # limit: 600
 . "$lab_home/lib/administer.sh"
 administer --replay "$lab_home/lib/admin/found.json"
+administer --replay "$lab_home/lib/admin/found-sites.json"

@@ -5,7 +5,7 @@ from .site import OUTSIDE
 from .step import HARDWARE, LIFE, Plain, Step, is_off, maybe, volumes_for
 from .world import bare
 
-OBSTACLES = ("exists", "busy", "wrong-state", "no-capacity")
+OBSTACLES = ("exists", "busy", "wrong-state", "no-capacity", "conflict")
 
 REVERTED = "reverted all the same"
 

@@ -8,6 +8,7 @@ from campaign_faults import let_go
 from . import inside
 from .finding import Finding
 from .guests import FIRST_BLOCK, Silent
+from .look import replicas_of
 from .model import BLOCKS_IN_MIB
 from .step import LIFE, Step, runs
 from .world import ISOS, MACHINES, NODES, WITH_LUN, bare
@@ -104,6 +105,8 @@ class GuestPowersOff(Deed):
     command, weight, changes, order = "guest powers off", 2.5, LIFE, "off"
 
     def effect(self, before, after):
+        if (after.vm(self.vm) or {}).get("site") == "away":
+            return {"wanted": "stopped"}  # the other site had taken it over
         restarts = {look.vm(self.vm)["restart_on_shutdown"] for look in (before, after) if look.vm(self.vm)}
         return {"wanted": "running" if restarts.pop() else "stopped"} if len(restarts) == 1 else {}
 
@@ -119,10 +122,17 @@ class GuestCrashes(Deed):
         comes_back(self, before, after, ("running", "crashed"))
 
 
+def has_yielded_unawares(name, before, after):
+    """The site has learnt only during the turn that the other one has taken the VM over."""
+    return after.vm(name)["site"] == "away" and not any(replica["there_term"] > before.record(name)["site"]["term"]
+                                                        for replica in replicas_of(before.record(name)))
+
+
 def comes_back(step, before, after, states):
     """A VM that was running can run, unless something is missing that it did not need while it ran."""
     if after.vm(step.vm)["state"] not in states and not any(before.troubles.values()) and not before.cluster["drained"] \
-            and before.record(step.vm)["protected"]["ok"] and before.record(step.vm)["tries"] < 2:
+            and before.record(step.vm)["protected"]["ok"] and before.record(step.vm)["tries"] < 2 \
+            and not has_yielded_unawares(step.vm, before, after):
         raise Finding("protected", f"{step.vm} was protected, and is {after.vm(step.vm)['state']} after '{step.command}': "
                       f"{after.record(step.vm)['detail']}", step.vm)
 
@@ -447,7 +457,7 @@ class NodeDies(Surroundings):
         for key, vm in vms.items():
             protected = before.records[key]["protected"]
             is_protected = protected["ok"] and protected["applies"]
-            if vm["node"] != self.args["node"]:
+            if vm["node"] != self.args["node"] or has_yielded_unawares(vm["name"], before, self.meanwhile):
                 continue
             if is_protected and not self.has_device(before):
                 raise Finding("protected", f"{vm['name']} was protected on a node without a fence device")

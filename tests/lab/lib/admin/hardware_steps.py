@@ -45,6 +45,8 @@ class Set(Plain):
     def effect(self, before, after):
         """A guest without a balloon keeps its maximum of memory."""
         fact, value = self.FACTS[self.given[0]]
+        if fact == "tags":
+            value = sorted({*before.vm(self.vm)["tags"], *value})
         return {} if value is None else {fact: value}
 
     def judge(self, world, model, before, after):

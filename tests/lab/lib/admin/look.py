@@ -84,6 +84,8 @@ class Look:
         for key in self.vms:
             self.at_guest(key)
         self.at_rules()
+        if not away and not self.troubles["line"]:
+            self.at_twins()
 
     def at_site(self, site, away):
         status = site.ask(do="status")
@@ -163,6 +165,14 @@ class Look:
             raise Unrest(f"{vm['name']} is frozen", vm["name"], record.get("freeze") == "thaw-owed", "frozen")
         if behind_s > BEHIND_S * self.pace and "org.qemu.guest_agent.0" in record["xml"]:
             raise Unrest(f"the clock of {vm['name']} is behind", vm["name"], rule="clock")
+
+    def at_twins(self):
+        """A site learns of a takeover when it next greets its peer."""
+        sides = [record for record in self.records.values() if replicas_of(record) and record["site"]["state"] == "here"]
+        for one, other in itertools.permutations(sides, 2):
+            known = max(one["site"]["term"], *(replica["there_term"] for replica in replicas_of(one)))
+            if one["uuid"] == other["uuid"] and other["site"]["term"] > known:
+                raise Unrest(f"a site does not know that {one['name']} was taken over", is_work=True)
 
     def at_rules(self):
         """VMs that must be together and are not will follow each other, unless status names the rule or a drain parts them."""

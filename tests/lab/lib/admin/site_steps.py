@@ -146,12 +146,15 @@ class ReplicaSwitch(Creating):
 
     def do(self, world, before, with_plan):
         """It would wait for a line that is broken."""
+        if there := before.vms.get(twin(before.key(self.vm) or "")):
+            self.args["new"] = there["name"]  # either site may have renamed it
         self.given = ["--timeout", "10s"] if world.line else []
         super().do(world, before, with_plan and not world.line)
 
     def judge(self, world, model, before, after):
         was, made = before.vm(self.vm), self.made(after)
-        if after.vm(self.vm)["site"] != "away" or made["site"] != "here" or (was["wanted"] == "stopped") != (made["wanted"] == "stopped"):
+        if after.vm(self.vm)["site"] != "away" or made["site"] != "here" \
+                or was["site"] == "here" and (was["wanted"] == "stopped") != (made["wanted"] == "stopped"):
             self.wrong("effect", f"it is {after.vm(self.vm)['site']} here, and {made['site']} and {made['state']} there")
         if was["site"] == "away":
             return  # the command was repeated
