@@ -41,6 +41,8 @@ static const char *why_exempt(const Wire__Vm *vm)
 /* Why the VM's own state would prevent a start after its node's death. */
 static const char *not_running(const struct view_source *source, const Wire__Vm *vm)
 {
+	const Wire__Cluster *cluster = state_cluster(source->state);
+
 	if (vm->wanted == WIRE__VM__WANTED__STOPPED)
 		return MSG_PROTECT_NOT_WANTED;
 	if (vm->phase == WIRE__VM__PHASE__FAILED)
@@ -51,6 +53,9 @@ static const char *not_running(const struct view_source *source, const Wire__Vm 
 		return MSG_PROTECT_SOUGHT;
 	if (vm->phase == WIRE__VM__PHASE__OFF || !state_node(source->state, vm->owner))
 		return MSG_PROTECT_NOT_RUNNING;
+	/* A stop of the cluster has failed, and left it running. */
+	if (cluster && cluster->halt && cluster->halt->over)
+		return MSG_VM_CLUSTER_IS_STOPPED;
 	return source->standing.open ? NULL : MSG_PROTECT_NO_QUORUM;
 }
 

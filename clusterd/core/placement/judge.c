@@ -17,6 +17,7 @@
 #include "messages/cluster.h"
 #include "messages/guest.h"
 #include "messages/judge.h"
+#include "messages/way_on.h"
 
 const char *judge_word(enum judge_answer answer)
 {
@@ -80,6 +81,11 @@ const char *judge_definition(const Wire__Vm *vm, enum judge_way way)
 	}
 }
 
+static bool would_stay_saved(const struct state *state, enum judge_way way)
+{
+	return way == JUDGE_BY_SAVING && state_cluster(state) && state_cluster(state)->halt;
+}
+
 static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
 			       uint32_t to, char *room, size_t size)
 {
@@ -100,6 +106,8 @@ static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, en
 		record_linef(room, size, MSG_JUDGE_CRASHED, vm->name);
 	else if (guest_state_is(vm, GUEST_UNRESPONSIVE))
 		record_linef(room, size, MSG_JUDGE_UNRESPONSIVE, vm->name);
+	else if (would_stay_saved(judge->state, way))
+		record_linef(room, size, MSG_JUDGE_NO_RESTORE_IN_HALT);
 	else if (way == JUDGE_LIVE &&
 		 network_blocked(judge->state, vm->owner, to, why, sizeof(why)))
 		record_linef(room, size, MSG_JUDGE_NO_ROUTE, why);
@@ -422,7 +430,7 @@ uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_wa
 		record_linef(ret_why, size, MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
 		return 0;
 	}
-	if (!to && party.n > 1)
+	if (!to && (party.n > 1 || would_stay_saved(state, way)))
 		return best_for_party(judge, &party, way, ret_why, size);
 	if (!to)
 		return place_one(state, judge->loads, judge->ready, vm,
