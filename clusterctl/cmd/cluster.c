@@ -139,7 +139,7 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct cli_call *call)
 
 enum { STOP_DEADLINE_MAX_MS = 86400000, STOP_SPARE_MS = 30000, STOP_EVENTS = 1000 };
 
-static void warn_of_forced(struct ctl *ctl, uint64_t since_ms)
+static void warn_of_harder_stops(struct ctl *ctl, uint64_t since_ms)
 {
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 	json_auto_t *events = NULL;
@@ -149,11 +149,17 @@ static void warn_of_forced(struct ctl *ctl, uint64_t since_ms)
 	if (!ctl_ask_list(ctl, json_pack("{s:s,s:i}", "do", "events", "limit", STOP_EVENTS),
 			  &events, &error))
 		return;
-	json_array_foreach(events, i, event)
-		if (field_number(event, "time_ms") >= (json_int_t)since_ms &&
-		    strcmp(field_message(event, "text"), "vm.forced-by-deadline") == 0)
-			ctl_say("Warning: %s %s", field_text(event, "subject"),
+	json_array_foreach(events, i, event) {
+		const char *subject = field_text(event, "subject");
+
+		if (field_number(event, "time_ms") < (json_int_t)since_ms)
+			continue;
+		if (strcmp(field_message(event, "text"), "vm.forced-by-deadline") == 0)
+			ctl_say("Warning: %s %s", subject, field_text(event, "text"));
+		else if (strcmp(field_message(event, "text"), "vm.not-saved") == 0)
+			ctl_say("Warning: %s is shut down, because %s", subject,
 				field_text(event, "text"));
+	}
 }
 
 int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
@@ -191,8 +197,8 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 		ctl->end_ms = clock_ms() + ctl->timeout_ms;
 	}
 	exit = change_command(ctl, "cluster_stop", fields, &change);
-	if (exit == EXIT_OK && ms && ctl->wait)
-		warn_of_forced(ctl, begun_ms);
+	if (ctl->wait && (exit == EXIT_OK ? ms || save : exit == EXIT_FAILED && save))
+		warn_of_harder_stops(ctl, begun_ms);
 	return exit;
 }
 

@@ -54,7 +54,8 @@ static void say_not_live(struct ctl *ctl, const char *node)
 		if (*field_text(vm, "not_live"))
 			ctl_say("%s may not be moved live: %s", field_text(vm, "name"),
 				field_text(vm, "not_live"));
-		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live"))
+		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live") &&
+			 field_is(vm, "wanted", "running") && !field_true(vm, "no_ha"))
 			ctl_say("%s may move by post-copy, in which the failure of either node "
 				"restarts it", field_text(vm, "name"));
 	}
@@ -97,9 +98,11 @@ static json_int_t newest_event(struct ctl *ctl)
 
 /*
  * An image that was deleted a moment before the drain is missed only by the move. The event comes
- * from the guest's new node, so that of the last guest may be too late for this answer.
+ * from the guest's new node, so that of the last guest may be too late for this answer. Nor
+ * does the plan of a shutdown know which moves will fail, whose guests are then shut down.
  */
-static void say_emptied_drives(struct ctl *ctl, json_int_t after, const json_t *named)
+static void say_unforeseen(struct ctl *ctl, const char *message, json_int_t after,
+			   const json_t *named)
 {
 	enum { AT_ONCE = 500 };
 	struct ctl_error error = { 0 };
@@ -115,7 +118,7 @@ static void say_emptied_drives(struct ctl *ctl, json_int_t after, const json_t *
 		n = json_array_size(events);
 		json_array_foreach(events, i, event) {
 			after = field_number(event, "id");
-			if (strcmp(field_message(event, "text"), "vm.drive-emptied") == 0 &&
+			if (strcmp(field_message(event, "text"), message) == 0 &&
 			    !json_object_get(named, field_text(event, "subject")))
 				ctl_say("Warning: %s %s", field_text(event, "subject"),
 					field_text(event, "text"));
@@ -173,14 +176,16 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 	say_blockers(ctl, change.name, question.shutdown);
 	if (!question.shutdown)
 		named = say_missing_cds(ctl, change.name);
-	before = ctl->wait && !question.shutdown ? newest_event(ctl) : 0;
+	before = ctl->wait ? newest_event(ctl) : 0;
 	exit = change_command(ctl, "node_drain",
 			      json_pack("{s:s, s:I, s:b}", "name", change.name, "for_s",
 					(json_int_t)(ms / 1000), "shutdown",
 					question.shutdown),
 			      &change);
 	if (exit == EXIT_OK || exit == EXIT_FAILED)
-		say_emptied_drives(ctl, before, named);
+		say_unforeseen(ctl,
+			       question.shutdown ? "vm.shut-down-for-drain" : "vm.drive-emptied",
+			       before, named);
 	return exit;
 }
 
