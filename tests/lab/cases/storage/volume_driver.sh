@@ -59,7 +59,8 @@ if volume n1 admit; then fail "the first cluster has it, too"; fi
 
 may_fence n2
 done_ volume n1 unmount
-done_ volume n1 detach
+# udev may still have the partition open after the unmount. The agent repeats a step that fails, too.
+until_true "n1 has detached the LUN" volume n1 detach
 
 note "what n2 has mounted is dead until it boots"
 power_cycle n2

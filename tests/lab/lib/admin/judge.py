@@ -249,8 +249,9 @@ class Judge:
             return True  # the peer tries the takeover only with a restore point
         if self.before.has_damaged_file(step.vm) and ("can be restored this time" in step.plan.text or REVERTED in step.answer.text):
             return True  # only QEMU finds out whether saved memory is whole
-        if "cannot leave, and" in step.plan.text:
-            return "so it is stopped" in step.answer.text  # a drain for a shutdown, whose plan fails as a warning
+        if step.has("--shutdown") and (staying := (step.plan.data or {}).get("unplaced")):
+            # The plan of such a drain fails as a warning.
+            return all(f"{item['vm']} cannot leave {step.given[0]}, so it is stopped" in step.answer.text for item in staying)
         if step.plan.status:
             return step.command == "vm migrate" and self.before.vm(step.vm)["state"] != "running"
         return bool(self.before.troubles["line"]) or bool(self.before.troubles["full"]) and bool(FULL.search(step.answer.text))
