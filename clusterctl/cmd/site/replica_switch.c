@@ -315,12 +315,30 @@ static int report(struct change_of_sides *sides, json_t *answer)
 	return *problem ? EXIT_FAILED : EXIT_OK;
 }
 
+/* After its stop the nodes look anew for a VM that has never run, and one of them must park it. */
+static bool has_node_for_last_point(struct change_of_sides *sides, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *verdict = NULL;
+
+	if (!field_number(sides->vm, "look") || field_true(sides->vm, "is_template") ||
+	    ctl_change(sides->ctl,
+		       json_pack("{s:s,s:b,s:{s:{s:s,s:s}}}", "do", "command", "plan", true,
+				 "command", "vm_want", "name", sides->name, "wanted", "running"),
+		       &verdict, ret_error))
+		return true;
+	if (field_is(ret_error->json, "message", "place.none"))
+		return false;
+	ctl_error_free(ret_error);
+	return true;
+}
+
 /* A job that is under way is only waited for. */
 static bool could_make_point(struct change_of_sides *sides, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *verdict = NULL;
 
-	if (!snapshot_steps_point_may_fit(sides->vm, ret_error))
+	if (!snapshot_steps_point_may_fit(sides->vm, ret_error) ||
+	    !has_node_for_last_point(sides, ret_error))
 		return false;
 	if (site_vm_fails_to_start(sides->vm) ||
 	    replica_begin_point(sides->ctl, sides->name, &verdict, ret_error))
