@@ -87,7 +87,7 @@ static void check_protection(const struct protection_case *c)
 	source.standing.ready &= ~c->gone;
 	essence.virt_type = (char *)"qemu";
 	vm.essence = &essence;
-	vm.together = (char *)"";
+	vm.together = vm.image = (char *)"";
 	CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)), c->protection);
 	CU_ASSERT_STRING_EQUAL(said_words(why), c->why);
 	core_free(core);
@@ -195,7 +195,7 @@ static void test_devices(void)
 		for (uint32_t id = 1; id <= 2; id++) {
 			Wire__Essence essence = WIRE__ESSENCE__INIT;
 			Wire__Vm vm = { RUNS, .owner = id, .essence = &essence,
-					.together = (char *)"" };
+					.together = (char *)"", .image = (char *)"" };
 			char why[JUDGE_WHY_SIZE];
 
 			CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)),
@@ -499,7 +499,8 @@ static void test_armed(void)
 	struct core *core = control_fixture_core(0, 0);
 	Wire__SelfFence fence = WIRE__SELF_FENCE__INIT;
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
-	Wire__Vm vm = { RUNS, .owner = 1, .essence = &essence, .together = (char *)"" };
+	Wire__Vm vm = { RUNS, .owner = 1, .essence = &essence, .together = (char *)"",
+			.image = (char *)"" };
 	struct view_source source;
 	char why[JUDGE_WHY_SIZE];
 	Wire__Node *node;
