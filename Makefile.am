@@ -9,8 +9,9 @@ AM_DEFAULT_SOURCE_EXT = .c
 # q: two files of one name, in two folders, are two members. (make removes the old archive first.)
 ARFLAGS = cq
 
-# Sources include from the top of the tree: #include "base/buf.h".
-INCLUDES_CPPFLAGS = -I$(top_srcdir) -I$(top_builddir) -D_GNU_SOURCE \
+# Sources include from the top of the tree, or from lib/: #include "base/buf.h".
+INCLUDES_CPPFLAGS = -I$(top_srcdir) -I$(top_builddir) -I$(top_srcdir)/lib -I$(top_builddir)/lib \
+	-D_GNU_SOURCE \
 	$(CPG_CFLAGS) $(CFG_CFLAGS) $(CMAP_CFLAGS) $(QUORUM_CFLAGS) $(QB_CFLAGS) $(SQLITE3_CFLAGS) \
 	$(PROTOBUFC_CFLAGS) $(JANSSON_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBVIRT_CFLAGS) \
 	$(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(ISCSI_CFLAGS) $(BLKID_CFLAGS) $(NBD_CFLAGS) $(MHD_CFLAGS) \
@@ -28,16 +29,16 @@ PATHS_CPPFLAGS = \
 
 # Our own libraries, each before those it uses. A program links the sets it may use and nothing
 # more.
-PURE_LIBS = validate/libvalidate.a migrate/libmigrate.a csv/libcsv.a fence/libfence.a \
-	join/libjoin.a placement/libplacement.a
-COMMON_LIBS = conf/libconf.a domain/libdomain.a messages/libmessages.a wire/libwire.a \
-	wire/libschema.a base/libbase.a
-DAEMON_LIBS = clusterd/libclusterd.a api/libapi.a process/libprocess.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS)
+PURE_LIBS = validate/libvalidate.a migrate/libmigrate.a csv/libcsv.a lib/fence/libfence.a \
+	lib/join/libjoin.a placement/libplacement.a
+COMMON_LIBS = lib/conf/libconf.a lib/domain/libdomain.a lib/messages/libmessages.a lib/wire/libwire.a \
+	lib/wire/libschema.a lib/base/libbase.a
+DAEMON_LIBS = clusterd/libclusterd.a lib/api/libapi.a lib/process/libprocess.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS)
 AGENT_LIBS = agents/libagents.a migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a \
-	storage/libstorage.a validate/probe/libprobe.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS)
-CTL_LIBS = clusterctl/libclusterctl.a screen/libscreen.a api/libapi.a placement/libplacement.a join/driver/libjoindriver.a \
-	join/libjoin.a validate/libvalidate.a peer/libpeer.a backup/libbackup.a process/libprocess.a \
-	$(COMMON_LIBS)
+	csv/storage/libstorage.a validate/probe/libprobe.a lib/process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS)
+CTL_LIBS = clusterctl/libclusterctl.a frontends/screen/libscreen.a lib/api/libapi.a placement/libplacement.a \
+	lib/join/driver/libjoindriver.a lib/join/libjoin.a validate/libvalidate.a backup/peer/libpeer.a \
+	backup/libbackup.a lib/process/libprocess.a $(COMMON_LIBS)
 
 # The same for what the system gives.
 COMMON_EXT = $(PROTOBUFC_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
@@ -64,37 +65,37 @@ dist_doc_DATA = README.md
 unit_tests =
 checkers =
 
-include base/local.mk
-include messages/local.mk
-include wire/local.mk
-include conf/local.mk
-include domain/local.mk
+include lib/base/local.mk
+include lib/messages/local.mk
+include lib/wire/local.mk
+include lib/conf/local.mk
+include lib/domain/local.mk
 include placement/local.mk
 include migrate/local.mk
-include process/local.mk
-include api/local.mk
+include lib/process/local.mk
+include lib/api/local.mk
 include backup/local.mk
-include peer/local.mk
+include backup/peer/local.mk
 include migrate/libvirt/local.mk
 include csv/local.mk
-include storage/local.mk
+include csv/storage/local.mk
 include csv/driver/local.mk
-include fence/local.mk
-include join/local.mk
-include join/driver/local.mk
+include lib/fence/local.mk
+include lib/join/local.mk
+include lib/join/driver/local.mk
 include validate/local.mk
 include validate/probe/local.mk
 include clusterd/core/local.mk
 include clusterd/local.mk
 include agents/local.mk
 include clusterctl/local.mk
-include vault/local.mk
+include backup/vault/local.mk
 include agents/notify/local.mk
-include metrics/local.mk
-include screen/local.mk
-include gate/local.mk
-include ansible/local.mk
-include console/local.mk
+include frontends/metrics/local.mk
+include frontends/screen/local.mk
+include frontends/gate/local.mk
+include frontends/ansible/local.mk
+include frontends/console/local.mk
 include sql/local.mk
 include tests/next/local.mk
 include tests/local.mk

@@ -9,7 +9,7 @@ AS_CASE([$prefix], [NONE|/usr|/usr/local], [
 	test "$localstatedir" = '${prefix}/var' && localstatedir=/var
 	test "$runstatedir" = '${localstatedir}/run' && runstatedir=/run
 ])
-AC_CONFIG_SRCDIR([base/cleanup.h])
+AC_CONFIG_SRCDIR([lib/base/cleanup.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIR([m4])
 AC_CONFIG_HEADERS([config.h])

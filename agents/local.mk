@@ -199,7 +199,7 @@ noinst_LIBRARIES += %D%/libagents.a
 # Neither is started by the daemon, nor ends with it.
 pkglibexec_PROGRAMS += %D%/clusterd-watchdog %D%/clusterd-beat
 %C%_clusterd_watchdog_SOURCES = %D%/selffence/watchdog_main.c
-%C%_clusterd_watchdog_LDADD = %D%/libagents.a process/libprocess.a
+%C%_clusterd_watchdog_LDADD = %D%/libagents.a lib/process/libprocess.a
 %C%_clusterd_beat_SOURCES = %D%/selffence/main.c
 %C%_clusterd_beat_LDADD = $(AGENT_LIBS) $(CPG_LIBS) $(AGENT_EXT)
 
@@ -222,7 +222,7 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-backup
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-peer
 %C%_clusterd_agent_peer_SOURCES = %D%/peer/main.c %D%/peer/steps.c %D%/peer/steps.h
-%C%_clusterd_agent_peer_LDADD = api/libapi.a peer/libpeer.a backup/libbackup.a $(AGENT_LIBS) \
+%C%_clusterd_agent_peer_LDADD = lib/api/libapi.a backup/peer/libpeer.a backup/libbackup.a $(AGENT_LIBS) \
 	$(NBD_LIBS) $(GNUTLS_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-ring
@@ -236,13 +236,13 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-volume
 
 pkglibexec_PROGRAMS += %D%/clusterd-libvirt-repair
 %C%_clusterd_libvirt_repair_SOURCES = %D%/repair/main.c
-%C%_clusterd_libvirt_repair_LDADD = migrate/libvirt/libmigratelibvirt.a process/libprocess.a \
-	base/libbase.a $(JANSSON_LIBS) $(LIBXML_LIBS) -lpthread
+%C%_clusterd_libvirt_repair_LDADD = migrate/libvirt/libmigratelibvirt.a lib/process/libprocess.a \
+	lib/base/libbase.a $(JANSSON_LIBS) $(LIBXML_LIBS) -lpthread
 
 pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence
 %C%_clusterd_dlm_fence_SOURCES = %D%/dlm/main.c
-%C%_clusterd_dlm_fence_LDADD = %D%/libagents.a csv/driver/libcsvdriver.a process/libprocess.a \
-	conf/libconf.a wire/libwire.a base/libbase.a $(CFG_LIBS) $(JANSSON_LIBS) $(INIH_LIBS)
+%C%_clusterd_dlm_fence_LDADD = %D%/libagents.a csv/driver/libcsvdriver.a lib/process/libprocess.a \
+	lib/conf/libconf.a lib/wire/libwire.a lib/base/libbase.a $(CFG_LIBS) $(JANSSON_LIBS) $(INIH_LIBS)
 
 # Built, so that it is beside the agents in a build directory, too.
 pkglibexec_SCRIPTS = %D%/clusterd-hold-restarts
@@ -254,8 +254,8 @@ EXTRA_DIST += %D%/hold-restarts
 # Runs three times for each start of a guest: links next to nothing.
 pkglibexec_PROGRAMS += %D%/clusterd-qemu-hook
 %C%_clusterd_qemu_hook_SOURCES = %D%/hook/main.c
-%C%_clusterd_qemu_hook_LDADD = %D%/libagents.a process/libprocess.a conf/libconf.a \
-	migrate/libmigrate.a domain/libdomain.a wire/libwire.a base/libbase.a $(JANSSON_LIBS) \
+%C%_clusterd_qemu_hook_LDADD = %D%/libagents.a lib/process/libprocess.a lib/conf/libconf.a \
+	migrate/libmigrate.a lib/domain/libdomain.a lib/wire/libwire.a lib/base/libbase.a $(JANSSON_LIBS) \
 	$(INIH_LIBS)
 
 # The vm agent of a node that has another processor, for the lab; see its head.
@@ -271,7 +271,7 @@ noinst_PROGRAMS += tests/agents/clusterd-watchdog-planted
 tests_agents_clusterd_watchdog_planted_SOURCES = %D%/selffence/watchdog_main.c tests/agents/planted_watchdog.c
 tests_agents_clusterd_watchdog_planted_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=watchdog_device_open,--wrap=watchdog_device_feed,--wrap=watchdog_device_close
-tests_agents_clusterd_watchdog_planted_LDADD = %D%/libagents.a process/libprocess.a
+tests_agents_clusterd_watchdog_planted_LDADD = %D%/libagents.a lib/process/libprocess.a
 
 unit_tests += tests/unit/agents/corosync/test_conf_file
 unit_tests += tests/unit/agents/backup/test_agent

@@ -14,8 +14,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/session.c \
 	%D%/cmd/vm_screen.c \
 	%D%/cmd/volume_files.c \
-	%D%/commands/access.c \
-	%D%/commands/maintain.c \
+	%D%/cmdtable/access.c \
+	%D%/cmdtable/maintain.c \
 	%D%/maintain/flaws.c \
 	%D%/maintain/flaws.h \
 	%D%/maintain/patch.c \
@@ -169,21 +169,21 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/volume_portals.c \
 	%D%/cmd/volume_portals.h \
 	%D%/cmd/why.c \
-	%D%/commands/cluster.c \
-	%D%/commands/commands.c \
-	%D%/commands/commands.h \
-	%D%/commands/cpu.c \
-	%D%/commands/fence.c \
-	%D%/commands/node.c \
-	%D%/commands/pages.h \
-	%D%/commands/peer.c \
-	%D%/commands/plan.c \
-	%D%/commands/replica.c \
-	%D%/commands/settings.c \
-	%D%/commands/status.c \
-	%D%/commands/vm.c \
-	%D%/commands/vm_backup.c \
-	%D%/commands/volume.c \
+	%D%/cmdtable/cluster.c \
+	%D%/cmdtable/commands.c \
+	%D%/cmdtable/commands.h \
+	%D%/cmdtable/cpu.c \
+	%D%/cmdtable/fence.c \
+	%D%/cmdtable/node.c \
+	%D%/cmdtable/pages.h \
+	%D%/cmdtable/peer.c \
+	%D%/cmdtable/plan.c \
+	%D%/cmdtable/replica.c \
+	%D%/cmdtable/settings.c \
+	%D%/cmdtable/status.c \
+	%D%/cmdtable/vm.c \
+	%D%/cmdtable/vm_backup.c \
+	%D%/cmdtable/volume.c \
 	%D%/diagnosis/archive.c \
 	%D%/diagnosis/archive.h \
 	%D%/diagnosis/gather.h \
@@ -333,11 +333,11 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/clone/source_image.h \
 	%D%/vm/clone/yaml_blanks.c \
 	%D%/vm/clone/yaml_blanks.h \
-	%D%/vm/admission.c \
-	%D%/vm/admission.h \
-	%D%/vm/admission_claims.c \
-	%D%/vm/admission_files.c \
-	%D%/vm/admission_private.h \
+	%D%/import/admission.c \
+	%D%/import/admission.h \
+	%D%/import/admission_claims.c \
+	%D%/import/admission_files.c \
+	%D%/import/admission_private.h \
 	%D%/vm/console.c \
 	%D%/vm/console.h \
 	%D%/vm/definition.h \
@@ -357,20 +357,20 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/image_complete.h \
 	%D%/vm/image_info.c \
 	%D%/vm/image_info.h \
-	%D%/vm/image_names.c \
-	%D%/vm/image_names.h \
+	%D%/import/image_names.c \
+	%D%/import/image_names.h \
 	%D%/vm/image_size.c \
 	%D%/vm/image_size.h \
-	%D%/vm/import.c \
-	%D%/vm/import.h \
-	%D%/vm/import_definition.c \
-	%D%/vm/import_domain.c \
-	%D%/vm/import_files.c \
-	%D%/vm/import_files.h \
-	%D%/vm/import_foreign.c \
-	%D%/vm/import_images.c \
-	%D%/vm/known_image.c \
-	%D%/vm/known_image.h \
+	%D%/import/import.c \
+	%D%/import/import.h \
+	%D%/import/definition.c \
+	%D%/import/domain.c \
+	%D%/import/files.c \
+	%D%/import/files.h \
+	%D%/import/foreign.c \
+	%D%/import/images.c \
+	%D%/import/known_image.c \
+	%D%/import/known_image.h \
 	%D%/vm/libvirt_host.c \
 	%D%/vm/libvirt_host.h \
 	%D%/vm/location.c \
@@ -379,12 +379,12 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/lvm_disk.h \
 	%D%/vm/new_disk.c \
 	%D%/vm/new_disk.h \
-	%D%/vm/new_vm.c \
-	%D%/vm/new_vm.h \
+	%D%/import/new_vm.c \
+	%D%/import/new_vm.h \
 	%D%/vm/ova.c \
 	%D%/vm/ova.h \
-	%D%/vm/ovf_manifest.c \
-	%D%/vm/ovf_manifest.h \
+	%D%/import/ovf_manifest.c \
+	%D%/import/ovf_manifest.h \
 	%D%/vm/settings_compare.c \
 	%D%/vm/settings_compare.h \
 	%D%/vm/cd_image.c \
@@ -397,30 +397,30 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/vm_directory.h \
 	%D%/vm/vhd.c \
 	%D%/vm/vhd.h \
-	%D%/vm/warm/copy_file.c \
-	%D%/vm/warm/copy_file.h \
-	%D%/vm/warm/disk_pass.c \
-	%D%/vm/warm/disk_pass.h \
-	%D%/vm/warm/guest.c \
-	%D%/vm/warm/guest.h \
-	%D%/vm/warm/import_warm.c \
-	%D%/vm/warm/progress.c \
-	%D%/vm/warm/progress.h \
-	%D%/vm/warm/reader.c \
-	%D%/vm/warm/reader.h \
-	%D%/vm/warm/source.c \
-	%D%/vm/warm/source.h \
-	%D%/vm/windows.c \
-	%D%/vm/windows.h \
-	%D%/vm/virt_v2v.c \
-	%D%/vm/virt_v2v.h
+	%D%/import/warm/copy_file.c \
+	%D%/import/warm/copy_file.h \
+	%D%/import/warm/disk_pass.c \
+	%D%/import/warm/disk_pass.h \
+	%D%/import/warm/guest.c \
+	%D%/import/warm/guest.h \
+	%D%/import/warm/import_warm.c \
+	%D%/import/warm/progress.c \
+	%D%/import/warm/progress.h \
+	%D%/import/warm/reader.c \
+	%D%/import/warm/reader.h \
+	%D%/import/warm/source.c \
+	%D%/import/warm/source.h \
+	%D%/import/windows.c \
+	%D%/import/windows.h \
+	%D%/import/virt_v2v.c \
+	%D%/import/virt_v2v.h
 
 # clusterctl carries the reader of vm import --warm as lines of text.
-%D%/vm/warm/reader.py.h: %D%/vm/warm/reader.py
+%D%/import/warm/reader.py.h: %D%/import/warm/reader.py
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && sed 's/[\\"?]/\\&/g; s/.*/"&",/' $< >$@.new && mv $@.new $@
-BUILT_SOURCES += %D%/vm/warm/reader.py.h
-CLEANFILES += %D%/vm/warm/reader.py.h
-EXTRA_DIST += %D%/vm/warm/reader.py
+BUILT_SOURCES += %D%/import/warm/reader.py.h
+CLEANFILES += %D%/import/warm/reader.py.h
+EXTRA_DIST += %D%/import/warm/reader.py
 
 bin_PROGRAMS += %D%/clusterctl
 %C%_clusterctl_SOURCES = %D%/main.c
@@ -439,13 +439,13 @@ EXTRA_DIST += %D%/README.md
 unit_tests += \
 	tests/unit/clusterctl/report/test_fence_agent_info \
 	tests/unit/clusterctl/client/test_confirm \
-	tests/unit/clusterctl/vm/test_import_files \
+	tests/unit/clusterctl/import/test_import_files \
 	tests/unit/clusterctl/vm/test_file_type \
 	tests/unit/clusterctl/vm/test_settings_compare \
 	tests/unit/clusterctl/report/test_change \
 	tests/unit/clusterctl/cli/test_parse \
 	tests/unit/clusterctl/cli/test_complete \
-	tests/unit/clusterctl/vm/test_new_vm \
+	tests/unit/clusterctl/import/test_new_vm \
 	tests/unit/clusterctl/test_volume_existing \
 	tests/unit/clusterctl/vm/test_console \
 	tests/unit/clusterctl/vm/test_cloud_config \
@@ -457,8 +457,8 @@ unit_tests += \
 	tests/unit/clusterctl/validate/test_fence_owner \
 	tests/unit/clusterctl/join/test_precheck \
 	tests/unit/clusterctl/vm/test_image_info \
-	tests/unit/clusterctl/vm/test_import \
-	tests/unit/clusterctl/vm/test_warm \
+	tests/unit/clusterctl/import/test_import \
+	tests/unit/clusterctl/import/test_warm \
 	tests/unit/clusterctl/backup/test_verify_due \
 	tests/unit/clusterctl/recovery/test_recovery \
 	tests/unit/clusterctl/cmd/test_incident \

@@ -10,7 +10,7 @@
 #include "clusterctl/cli/typography.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/session.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/relay/remote.h"
 #include "clusterctl/run_each.h"
 #include "clusterctl/site/copies.h"

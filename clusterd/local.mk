@@ -18,8 +18,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/access.c \
 	%D%/control/access.h \
 	%D%/control/client_own.c \
-	%D%/control/command_channel.c \
-	%D%/control/command_maintain.c \
+	%D%/control/command/channel.c \
+	%D%/control/command/maintain.c \
 	%D%/control/feed.c \
 	%D%/control/feed.h \
 	%D%/control/helpers.c \
@@ -35,8 +35,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/tally.h \
 	%D%/control/usage_counters.c \
 	%D%/control/usage_counters.h \
-	%D%/control/view_outside.c \
-	%D%/control/view_outside.h \
+	%D%/control/view/outside.c \
+	%D%/control/view/outside.h \
 	%D%/control/vm_brief.c \
 	%D%/control/vm_brief.h \
 	%D%/control/vm_faults.c \
@@ -77,27 +77,27 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/volume_agents.c \
 	%D%/volume_agents.h \
 	%D%/control/client.c \
-	%D%/control/command.c \
-	%D%/control/command.h \
-	%D%/control/command_backup.c \
-	%D%/control/command_clone.c \
-	%D%/control/command_clone.h \
-	%D%/control/command_disk.c \
-	%D%/control/command_disk_move.c \
-	%D%/control/command_disk_name.c \
-	%D%/control/command_disk_name.h \
-	%D%/control/command_fence.c \
-	%D%/control/command_fence_set.c \
-	%D%/control/command_hardware.c \
-	%D%/control/command_hardware.h \
-	%D%/control/command_nic.c \
-	%D%/control/command_private.h \
-	%D%/control/command_setting.c \
-	%D%/control/command_size.c \
-	%D%/control/command_drive.c \
-	%D%/control/command_snapshot.c \
-	%D%/control/command_vm.c \
-	%D%/control/command_volume.c \
+	%D%/control/command/command.c \
+	%D%/control/command/command.h \
+	%D%/control/command/backup.c \
+	%D%/control/command/clone.c \
+	%D%/control/command/clone.h \
+	%D%/control/command/disk.c \
+	%D%/control/command/disk_move.c \
+	%D%/control/command/disk_name.c \
+	%D%/control/command/disk_name.h \
+	%D%/control/command/fence.c \
+	%D%/control/command/fence_set.c \
+	%D%/control/command/hardware.c \
+	%D%/control/command/hardware.h \
+	%D%/control/command/nic.c \
+	%D%/control/command/private.h \
+	%D%/control/command/setting.c \
+	%D%/control/command/size.c \
+	%D%/control/command/drive.c \
+	%D%/control/command/snapshot.c \
+	%D%/control/command/vm.c \
+	%D%/control/command/volume.c \
 	%D%/control/derived_state.c \
 	%D%/control/derived_state.h \
 	%D%/control/disk_users.c \
@@ -123,28 +123,28 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/read.h \
 	%D%/control/socket.c \
 	%D%/control/socket.h \
-	%D%/control/view.c \
-	%D%/control/view.h \
-	%D%/control/view_answer.c \
-	%D%/control/view_disk_work.c \
-	%D%/control/view_disk_work.h \
-	%D%/control/view_event.c \
-	%D%/control/view_fence.c \
-	%D%/control/view_backup.c \
-	%D%/control/view_backup.h \
-	%D%/control/view_cluster_backup.c \
-	%D%/control/view_carry.c \
-	%D%/control/view_carry.h \
-	%D%/control/view_guest.c \
-	%D%/control/view_guest.h \
-	%D%/control/view_node.c \
-	%D%/control/view_operation.c \
-	%D%/control/view_site.c \
-	%D%/control/view_site.h \
-	%D%/control/view_soak.c \
-	%D%/control/view_status.c \
-	%D%/control/view_vm.c \
-	%D%/control/view_volume.c \
+	%D%/control/view/view.c \
+	%D%/control/view/view.h \
+	%D%/control/view/answer.c \
+	%D%/control/view/disk_work.c \
+	%D%/control/view/disk_work.h \
+	%D%/control/view/event.c \
+	%D%/control/view/fence.c \
+	%D%/control/view/backup.c \
+	%D%/control/view/backup.h \
+	%D%/control/view/cluster_backup.c \
+	%D%/control/view/carry.c \
+	%D%/control/view/carry.h \
+	%D%/control/view/guest.c \
+	%D%/control/view/guest.h \
+	%D%/control/view/node.c \
+	%D%/control/view/operation.c \
+	%D%/control/view/site.c \
+	%D%/control/view/site.h \
+	%D%/control/view/soak.c \
+	%D%/control/view/status.c \
+	%D%/control/view/vm.c \
+	%D%/control/view/volume.c \
 	%D%/control/words.c \
 	%D%/control/words.h \
 	%D%/store/backup.c \

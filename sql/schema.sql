@@ -1,7 +1,7 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 --
 -- The store of one node: cluster.db in its state directory. Written by the daemon alone, as the
--- core tells it; `record` and `command` are packed messages of wire/schema.proto and the truth.
+-- core tells it; `record` and `command` are packed messages of lib/wire/schema.proto and the truth.
 -- The other columns are for people with a copy of the file and the sqlite3 shell: the daemon fills
 -- each column with the field of the same name and never reads it. A column more needs a migration
 -- and no code.

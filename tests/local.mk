@@ -39,9 +39,9 @@ check_LIBRARIES += %D%/unit/libunit.a
 
 check_PROGRAMS = $(unit_tests)
 LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
-	clusterctl/libclusterctl.a join/driver/libjoindriver.a agents/libagents.a screen/libscreen.a api/libapi.a \
-	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a storage/libstorage.a validate/probe/libprobe.a \
-	peer/libpeer.a backup/libbackup.a process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
+	clusterctl/libclusterctl.a lib/join/driver/libjoindriver.a agents/libagents.a frontends/screen/libscreen.a lib/api/libapi.a \
+	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a csv/storage/libstorage.a validate/probe/libprobe.a \
+	backup/peer/libpeer.a backup/libbackup.a lib/process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words \
@@ -97,14 +97,14 @@ noinst_PROGRAMS += %D%/agents/agentctl
 # Makes the store of a node of the lab ten years old; see its head.
 noinst_PROGRAMS += %D%/agents/age_store
 %C%_agents_age_store_SOURCES = %D%/agents/age_store.c %D%/trace/age.c
-%C%_agents_age_store_LDADD = clusterd/libclusterd.a clusterd/core/libcore.a process/libprocess.a \
+%C%_agents_age_store_LDADD = clusterd/libclusterd.a clusterd/core/libcore.a lib/process/libprocess.a \
 	$(PURE_LIBS) $(COMMON_LIBS) $(DAEMON_EXT)
 
 # Calls a volume driver by hand, on a node of the lab; see its head.
 noinst_PROGRAMS += %D%/agents/volumectl
 %C%_agents_volumectl_SOURCES = %D%/agents/volumectl.c
-%C%_agents_volumectl_LDADD = csv/driver/libcsvdriver.a storage/libstorage.a process/libprocess.a \
-	csv/libcsv.a messages/libmessages.a base/libbase.a $(AGENT_EXT)
+%C%_agents_volumectl_LDADD = csv/driver/libcsvdriver.a csv/storage/libstorage.a lib/process/libprocess.a \
+	csv/libcsv.a lib/messages/libmessages.a lib/base/libbase.a $(AGENT_EXT)
 
 # The simulator of the replicated log: many seeds, each a small cluster under faults.
 check_LIBRARIES += %D%/sim/libsim.a
@@ -197,7 +197,7 @@ check_PROGRAMS += %D%/bench/core
 %C%_bench_core_LDADD = clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS) $(COMMON_EXT)
 check_PROGRAMS += %D%/bench/day
 %C%_bench_day_SOURCES = %D%/bench/day.c %D%/bench/traces.c %D%/bench/traces.h
-%C%_bench_day_LDADD = placement/libplacement.a base/libbase.a
+%C%_bench_day_LDADD = placement/libplacement.a lib/base/libbase.a
 check_PROGRAMS += %D%/bench/floor
 %C%_bench_floor_SOURCES = %D%/bench/floor.c
 %C%_bench_floor_LDADD = $(CPG_LIBS)

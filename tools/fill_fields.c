@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fill_fields: writes the fields of all records into doc/operator.md, from the tables by which
- * clusterd makes its answers (clusterd/control/view.h).
+ * clusterd makes its answers (clusterd/control/view/view.h).
  *
  *     fill_fields FILE           writes them behind the line MARK, instead of what follows it
  *     fill_fields --check FILE   exit status 1: they are others there
  */
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 #include "wire/json.h"
 
 #include <ctype.h>
@@ -157,7 +157,7 @@ int main(int argc, char **argv)
 		return 0;
 	if (check) {
 		fprintf(stderr,
-			"%s does not have the fields of clusterd/control/view_*.c: run "
+			"%s does not have the fields of clusterd/control/view/*.c: run "
 			"tools/fill_fields on it\n",
 			path);
 		return 1;

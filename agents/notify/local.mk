@@ -24,7 +24,7 @@ noinst_LIBRARIES += %D%/libnotify.a
 
 pkglibexec_PROGRAMS += agents/clusterd-agent-notify
 agents_clusterd_agent_notify_SOURCES = %D%/main.c
-agents_clusterd_agent_notify_LDADD = %D%/libnotify.a api/libapi.a process/libprocess.a \
+agents_clusterd_agent_notify_LDADD = %D%/libnotify.a lib/api/libapi.a lib/process/libprocess.a \
 	$(COMMON_LIBS) $(COMMON_EXT)
 
 EXTRA_DIST += %D%/README.md

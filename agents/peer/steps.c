@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #include "api/program.h"
+#include "backup/peer/ask.h"
+#include "backup/peer/listen.h"
+#include "backup/peer/send.h"
 #include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "peer/ask.h"
-#include "peer/listen.h"
-#include "peer/send.h"
 #include "wire/limits.h"
 
 enum { GREET_MS = 20000 };

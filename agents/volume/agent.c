@@ -23,10 +23,10 @@
 #include "base/mem.h"
 #include "csv/driver/existing/lvm_found.h"
 #include "csv/driver/lun_path.h"
+#include "csv/storage/mounts.h"
 #include "messages/volume.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
-#include "storage/mounts.h"
 #include "wire/message.h"
 #include "wire/schema.pb-c.h"
 

@@ -5,9 +5,9 @@
 #include <stdio.h>
 
 #include "csv/status.h"
+#include "csv/storage/mounts.h"
 #include "messages/volume.h"
 #include "migrate/libvirt/qemu_process.h"
-#include "storage/mounts.h"
 
 enum { END_MS = 2000 };
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "csv/driver/lun_path.h"
+#include "csv/storage/iscsi_probe.h"
 #include "messages/volume.h"
-#include "storage/iscsi_probe.h"
 
 enum { TRIAL_MS = 120000 };
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Restore: what the ways of vm backup restore have in common: a point that is locked for reading,
- * and the new files that are made of it. They are copied as an import (clusterctl/vm/import.h)
+ * and the new files that are made of it. They are copied as an import (clusterctl/import/import.h)
  * copies, so no file that exists is written to.
  */
 #ifndef CLUSTERCTL_BACKUP_RESTORE_H
 #define CLUSTERCTL_BACKUP_RESTORE_H
 
 #include "clusterctl/backup/find_point.h"
-#include "clusterctl/vm/import.h"
+#include "clusterctl/import/import.h"
 #include "clusterctl/vm/new_disk.h"
 
 /* A disk of the point, its variables of UEFI, or its seed of cloud-init. */

@@ -9,6 +9,7 @@
 #include "api/json_field.h"
 #include "backup/cluster/folder.h"
 #include "backup/file.h"
+#include "backup/peer/identity.h"
 #include "backup/replica_file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
@@ -16,7 +17,6 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/report/show.h"
 #include "conf/conf.h"
-#include "peer/identity.h"
 
 struct campaign {
 	struct ctl *ctl;

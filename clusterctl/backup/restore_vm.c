@@ -14,7 +14,7 @@
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
-#include "clusterctl/vm/admission.h"
+#include "clusterctl/import/admission.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/identity.h"

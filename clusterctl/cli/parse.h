@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Parses the command line by a table that is its grammar (clusterctl/commands/).
+ * Parses the command line by a table that is its grammar (clusterctl/cmdtable/).
  *
  * Each row describes one command: its words, arguments and options, the function that carries it
  * out, and its help. Parsing, --help, the shell's completion and the manual pages all read the same

@@ -66,7 +66,7 @@ struct ctl_error ctl_error_no_such(const char *name, const char *format, ...)
 int ctl_main(int argc, char **argv);
 void ctl_close(struct ctl *ctl);
 
-/* The whole of what clusterctl can do (clusterctl/commands/commands.c). */
+/* The whole of what clusterctl can do (clusterctl/cmdtable/commands.c). */
 extern const struct cli ctl_cli;
 
 /* ---- asking ---- */

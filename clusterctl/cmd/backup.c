@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/session.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 
 enum { BLOCK = 64 * 1024 };

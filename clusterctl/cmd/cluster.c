@@ -4,7 +4,7 @@
 #include "api/json_message.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "process/clock.h"
 

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/secret_input.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/recovery/find.h"
 #include "clusterctl/recovery/keys.h"
 #include "clusterctl/recovery/passphrase.h"

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/local_addresses.h"
 #include "clusterctl/recovery/find.h"

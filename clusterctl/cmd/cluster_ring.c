@@ -4,7 +4,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "conf/conf.h"
 

@@ -5,7 +5,7 @@
 #include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 
 /* ---- cpu list ---- */

@@ -3,7 +3,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/join/first_node.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/local_addresses.h"

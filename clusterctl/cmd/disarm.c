@@ -2,7 +2,7 @@
 /* disarm, arm: suspend fencing during work on the network. */
 #include "base/text.h"
 #include "clusterctl/client/wait_leases.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 
 enum { DISARM_MAX_S = 86400 };

@@ -2,7 +2,7 @@
 /* events: what happened, and with --follow what happens. */
 #include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"
 

@@ -8,7 +8,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/cmd/fence_prove.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/fence_agent_info.h"
 #include "clusterctl/report/fence_device_name.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "api/json_field.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/query.h"
 #include "clusterctl/report/show.h"

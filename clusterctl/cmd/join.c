@@ -5,7 +5,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/user_input.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/join/client.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/local_addresses.h"

@@ -5,7 +5,7 @@
 #include "api/role.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* maintain status, pause, resume and cancel; and the turn of this node. */
 #include "api/json_field.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/maintain/flaws.h"
 #include "clusterctl/maintain/turn.h"
 #include "clusterctl/report/change.h"

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/maintain/flaws.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/query.h"

@@ -8,8 +8,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/session.h"
-#include "clusterctl/commands/monitoring.h"
-#include "metrics/metrics.h"
+#include "clusterctl/cmdtable/monitoring.h"
+#include "frontends/metrics/metrics.h"
 #include "process/clock.h"
 
 /* NULL with *ret_error. */

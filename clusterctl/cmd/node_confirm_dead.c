@@ -8,7 +8,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 
 static json_t *request_for(const char *name, json_int_t incarnation)

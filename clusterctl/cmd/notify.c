@@ -4,7 +4,7 @@
 #include "base/buf.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/secret_input.h"
-#include "clusterctl/commands/monitoring.h"
+#include "clusterctl/cmdtable/monitoring.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/execute.h"
 #include "clusterctl/plan/query.h"

@@ -9,7 +9,7 @@
 
 #include "api/json_field.h"
 #include "api/stream.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/relay/remote.h"
 #include "clusterctl/relay/verbs.h"
 

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/diagnosis/gather.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"

@@ -9,14 +9,14 @@
 #include <unistd.h>
 
 #include "api/json_field.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/relay/remote.h"
 #include "clusterctl/relay/verbs.h"
 #include "clusterctl/vm/location.h"
 #include "conf/conf.h"
+#include "frontends/screen/guest.h"
+#include "frontends/screen/line.h"
 #include "process/priority.h"
-#include "screen/guest.h"
-#include "screen/line.h"
 
 enum { OPEN_S = 45, ORDER_MS = 10000, READER_ORDER_MAX = 4096 };
 

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "base/user_input.h"
 #include "clusterctl/client/wait_leases.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 

@@ -3,7 +3,7 @@
 #include "api/health.h"
 #include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 
 enum { CAUSES_SHOWN = 20 };

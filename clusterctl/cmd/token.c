@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/session.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "conf/conf.h"
 #include "join/token.h"
 #include "process/run.h"

@@ -7,7 +7,7 @@
 #include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/soak/cleanup.h"
 #include "clusterctl/validate/facts.h"

@@ -5,7 +5,7 @@
 #include "api/json_field.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/soak/cleanup.h"
 #include "clusterctl/soak/record.h"
 #include "clusterctl/soak/run.h"

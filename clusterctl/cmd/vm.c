@@ -10,7 +10,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/selection.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/vm_backup.h"

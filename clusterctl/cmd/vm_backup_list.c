@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 #include "process/clock.h"
 

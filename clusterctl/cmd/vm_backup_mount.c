@@ -7,7 +7,7 @@
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/guest_mount.h"
 #include "clusterctl/cli/subprocess.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 
 static int refuse(struct ctl *ctl, enum ctl_exit exit, const char *code, const char *text)
 {

@@ -2,7 +2,7 @@
 /* vm backup now and cancel. */
 #include "api/json_field.h"
 #include "clusterctl/backup/forecast.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/snapshot_steps.h"
 

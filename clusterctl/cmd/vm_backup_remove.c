@@ -7,7 +7,7 @@
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/snapshot_steps.h"
 
 struct point_removal {

@@ -5,7 +5,7 @@
 #include "api/json_field.h"
 #include "backup/file.h"
 #include "clusterctl/backup/restore.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/site/site.h"
 #include "clusterctl/vm/identity.h"
 

@@ -8,7 +8,7 @@
 #include "clusterctl/backup/verify.h"
 #include "clusterctl/backup/verify_due.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "process/clock.h"
 
 struct subject {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vm clone: an import (clusterctl/vm/import.h) of a VM of the cluster itself.
+ * vm clone: an import (clusterctl/import/import.h) of a VM of the cluster itself.
  *
  * The source is not locked, so nothing is left to unlock if clusterctl dies. Instead the cluster is
  * told how the source was before its disks were read, and refuses the clone if it has started
@@ -15,14 +15,14 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
-#include "clusterctl/vm/admission.h"
+#include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/import/admission.h"
+#include "clusterctl/import/import.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/clone/source_image.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/identity.h"
-#include "clusterctl/vm/import.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/settings_compare.h"

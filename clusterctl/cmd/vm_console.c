@@ -7,7 +7,7 @@
  * console.
  */
 #include "base/mem.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/vm/console.h"
 #include "clusterctl/vm/guest_stream.h"
 #include "clusterctl/vm/location.h"

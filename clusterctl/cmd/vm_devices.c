@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/selection.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/image_size.h"

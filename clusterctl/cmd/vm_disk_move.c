@@ -11,7 +11,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "base/user_input.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/discard.h"

@@ -2,10 +2,10 @@
 /* vm import: chooses the way of importing. */
 #include "base/mem.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/import/import.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/file_type.h"
-#include "clusterctl/vm/import.h"
 #include "domain/definition.h"
 
 #include <errno.h>

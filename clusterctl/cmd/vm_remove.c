@@ -14,7 +14,7 @@
 #include "api/json_field.h"
 #include "base/argv.h"
 #include "base/mem.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"

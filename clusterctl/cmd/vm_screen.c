@@ -2,7 +2,7 @@
 /* vm screen: a guest's VNC on stdin and stdout, wherever it runs. */
 #include <unistd.h>
 
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/vm/guest_stream.h"
 
 int cmd_vm_screen(struct ctl *ctl, const struct cli_call *call)

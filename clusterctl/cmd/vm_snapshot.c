@@ -13,7 +13,7 @@
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/selection.h"
 #include "clusterctl/client/wait_operation.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"

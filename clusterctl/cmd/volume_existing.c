@@ -8,7 +8,7 @@
 #include "api/json_field.h"
 #include "base/wwid.h"
 #include "clusterctl/client/volume.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/found/found_vms.h"
 #include "clusterctl/vm/lvm_disk.h"

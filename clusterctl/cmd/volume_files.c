@@ -7,7 +7,7 @@
 
 #include "api/json_field.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/vm/new_disk.h"
 #include "wire/limits.h"
 

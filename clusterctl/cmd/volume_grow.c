@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmd/volume_mount.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "process/clock.h"
 

@@ -15,7 +15,7 @@
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmd/volume_existing.h"
 #include "clusterctl/cmd/volume_portals.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "messages/released.h"

@@ -4,7 +4,7 @@
 
 #include "api/json_field.h"
 #include "base/mem.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/explain.h"
 #include "clusterctl/plan/query.h"

@@ -3,9 +3,9 @@
 
 #include "api/json_field.h"
 #include "backup/file.h"
+#include "backup/peer/records.h"
 #include "base/mem.h"
 #include "conf/conf.h"
-#include "peer/records.h"
 
 static int send_to_vault(const json_t *peer, const char *path, struct buf *why)
 {

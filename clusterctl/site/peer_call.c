@@ -4,10 +4,10 @@
 #include <errno.h>
 
 #include "api/json_field.h"
+#include "backup/peer/ask.h"
 #include "base/mem.h"
 #include "clusterctl/site/site.h"
 #include "conf/conf.h"
-#include "peer/ask.h"
 #include "process/clock.h"
 
 enum { QUESTION_MS = 120000 };

@@ -4,12 +4,12 @@
 #include <sys/stat.h>
 
 #include "api/json_field.h"
+#include "backup/peer/visit.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/bridges.h"
 #include "clusterctl/site/copies.h"
-#include "peer/visit.h"
 #include "process/clock.h"
 
 enum {

@@ -12,9 +12,9 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterd/control/command.h"
-#include "clusterd/control/command_disk_name.h"
-#include "clusterd/control/view_backup.h"
+#include "clusterd/control/command/command.h"
+#include "clusterd/control/command/disk_name.h"
+#include "clusterd/control/view/backup.h"
 #include "clusterd/control/words.h"
 #include "clusterd/log.h"
 #include "clusterd/store/backup.h"

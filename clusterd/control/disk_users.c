@@ -170,7 +170,7 @@ static const char *name_here(const Wire__Disk *disk, const Wire__Node *elsewhere
 	return name && *name && domain_disk_has_path(disk) ? name : NULL;
 }
 
-/* The request may get another name for it (command_disk_name.h). */
+/* The request may get another name for it (command/disk_name.h). */
 static bool may_be_renamed(const Wire__Disk *disk)
 {
 	return disk->source[0] != '/' || domain_path_is_passing(disk->source);

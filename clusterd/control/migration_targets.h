@@ -7,7 +7,7 @@
  * doc/operator.md. Pure functions of the state, as all views are.
  */
 
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 
 /* A node's processor, what VMs with cpu=cluster get of it, and what not. */
 json_t *migration_targets_cpu(const struct view_source *source, const void *node);

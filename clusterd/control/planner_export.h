@@ -7,7 +7,7 @@
  * asking again. Pure functions of the state, as all views are.
  */
 
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 
 json_t *planner_export_of_node(const struct view_source *source, const void *node);
 /* With the reason for each node that takes VMs, but not this one. */

@@ -6,7 +6,7 @@
 
 #include "clusterd/control/feed.h"
 #include "clusterd/control/read.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 
 typedef int read_page_fn(struct read_request *reading, const struct view_source *source,
 			 json_t **ret_data, bool *ret_last, struct api_error *ret_refusal);

@@ -5,7 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/volume/resize.h"

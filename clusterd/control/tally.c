@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 #include "clusterd/core/fencing/incident.h"
 #include "wire/json.h"
 

@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
-#include "clusterd/control/view_guest.h"
+#include "clusterd/control/view/guest.h"
 #include "clusterd/control/words.h"
 
 static const Wire__Essence *hardware_of(const Wire__Vm *vm)

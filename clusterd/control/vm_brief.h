@@ -4,7 +4,7 @@
 
 /* The brief record of a VM, and a cheap way to see whether it has changed. */
 
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 
 json_t *vm_brief_make(const struct view_source *source, const void *vm);
 /* The fields of its whole record that api/health.h and api/sentences.h read, in words. */

@@ -4,7 +4,7 @@
 
 /* Files that VMs miss and rules that they break, as warnings and as problems of the status. */
 
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 
 /* Appends a sentence for each of the VM's missing files. */
 void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list);

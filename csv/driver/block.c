@@ -14,10 +14,10 @@
 #include "base/wwid.h"
 #include "csv/driver/lun_partition.h"
 #include "csv/driver/multipath.h"
+#include "csv/storage/iscsi_session.h"
+#include "csv/storage/persistent_reservation.h"
 #include "messages/volume.h"
 #include "process/clock.h"
-#include "storage/iscsi_session.h"
-#include "storage/persistent_reservation.h"
 
 enum {
 	APPEAR_MS = 5000, /* disks, after a login */

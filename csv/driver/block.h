@@ -10,7 +10,7 @@
 
 #include "csv/driver/driver.h"
 #include "csv/driver/lun.h"
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 /* Whether the address of the LUN is valid: a WWID, a target, or both. */
 int block_check(const struct volume_spec *spec, char *why);

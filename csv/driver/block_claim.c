@@ -12,8 +12,8 @@
 #include "csv/driver/lun_private.h"
 #include "csv/lun_layout.h"
 #include "csv/reservation_key.h"
+#include "csv/storage/persistent_reservation.h"
 #include "messages/volume.h"
-#include "storage/persistent_reservation.h"
 
 enum { BEHIND_SIZE = 1 << 20 }; /* where all kinds have their super block or label */
 

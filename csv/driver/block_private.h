@@ -8,7 +8,7 @@
 
 #include "csv/driver/block.h"
 #include "csv/driver/lun_path.h"
-#include "storage/scsi.h"
+#include "csv/storage/scsi.h"
 
 /* ---- the way ---- */
 

@@ -13,9 +13,9 @@
 #include "base/mem.h"
 #include "csv/driver/block_private.h"
 #include "csv/driver/multipath.h"
+#include "csv/storage/persistent_reservation.h"
 #include "messages/volume.h"
 #include "process/clock.h"
-#include "storage/persistent_reservation.h"
 
 enum { ANSWER_MS = 10000 };
 

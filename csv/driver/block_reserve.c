@@ -12,10 +12,10 @@
 #include "csv/driver/lun_private.h"
 #include "csv/lun_layout.h"
 #include "csv/reservation_key.h"
+#include "csv/storage/mounts.h"
+#include "csv/storage/persistent_reservation.h"
 #include "messages/volume.h"
 #include "process/clock.h"
-#include "storage/mounts.h"
-#include "storage/persistent_reservation.h"
 
 /* ---------------------------------------------------------------- whose it is */
 

@@ -8,8 +8,8 @@
 #include "csv/driver/lun_partition.h"
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
+#include "csv/storage/persistent_reservation.h"
 #include "messages/volume.h"
-#include "storage/persistent_reservation.h"
 
 enum { PR_WRITE_EXCLUSIVE_REGISTRANTS = 5 };
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 /* Whether a disk is one of those that are searched for. */
 typedef bool (*device_users_match)(dev_t disk, const void *context);

@@ -12,8 +12,8 @@
 #include "csv/driver/directory_status.h"
 #include "csv/driver/driver.h"
 #include "csv/driver/drivers.h"
+#include "csv/storage/mounts.h"
 #include "messages/volume.h"
-#include "storage/mounts.h"
 
 /* The administrator's mount may lack options that guests need. */
 static void dir_advise(const struct volume_spec *spec, char *why)

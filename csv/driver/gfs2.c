@@ -33,9 +33,9 @@
 #include "csv/driver/multipath.h"
 #include "csv/faults.h"
 #include "csv/lun_layout.h"
+#include "csv/storage/mounts.h"
 #include "messages/volume.h"
 #include "process/run.h"
-#include "storage/mounts.h"
 
 enum {
 	NAME_MAX_SIZE = 30, /* DLM's own limit */

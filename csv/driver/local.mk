@@ -67,21 +67,21 @@ EXTRA_DIST += %D%/README.md
 
 unit_tests += \
 	tests/unit/csv/driver/test_block \
-	tests/unit/storage/test_lun_device \
+	tests/unit/csv/storage/test_lun_device \
 	tests/unit/csv/driver/test_dlm \
 	tests/unit/csv/driver/test_reservation_test \
 	tests/unit/csv/driver/test_lvm_group \
-	tests/unit/storage/test_iscsi_session \
+	tests/unit/csv/storage/test_iscsi_session \
 	tests/unit/csv/driver/test_lun \
-	tests/unit/storage/test_mounts \
+	tests/unit/csv/storage/test_mounts \
 	tests/unit/csv/driver/test_multipath \
 	tests/unit/csv/driver/test_partitions \
-	tests/unit/storage/test_persistent_reservation \
-	tests/unit/storage/test_scsi \
+	tests/unit/csv/storage/test_persistent_reservation \
+	tests/unit/csv/storage/test_scsi \
 	tests/unit/csv/driver/test_tgtd \
 	tests/unit/csv/driver/test_existing \
 	tests/unit/csv/driver/test_mailbox
-tests_unit_storage_test_iscsi_session_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_wall_ms
+tests_unit_csv_storage_test_iscsi_session_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_wall_ms
 
 # udev's rules, against those of this machine's dmsetup.
 checkers += tests/agents/check-udev

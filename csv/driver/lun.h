@@ -3,8 +3,8 @@
  * Reads and writes our area of a LUN (csv/lun_layout.h), past all caches: owner, heartbeats,
  * leases. Calls block as long as the LUN does, so they belong into a process that can be abandoned.
  *
- * Errors are those of storage/scsi.h, or the same of the kernel's device: -EBADE: this node is cut
- * off; -EIO: the path failed.
+ * Errors are those of csv/storage/scsi.h, or the same of the kernel's device: -EBADE: this node is
+ * cut off; -EIO: the path failed.
  */
 #ifndef CSV_DRIVER_LUN_H
 #define CSV_DRIVER_LUN_H
@@ -15,8 +15,8 @@
 
 #include "base/cleanup.h"
 #include "csv/lun_layout.h"
+#include "csv/storage/scsi.h"
 #include "csv/vm_lease.h"
-#include "storage/scsi.h"
 
 struct lun;
 

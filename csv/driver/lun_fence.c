@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "csv/driver/lun_private.h"
 #include "csv/reservation_key.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 
 enum { OLDER_MAX = 8 }; /* registered by different paths */
 

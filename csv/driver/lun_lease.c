@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "csv/driver/lun_private.h"
 #include "csv/reservation_key.h"
+#include "csv/storage/persistent_reservation.h"
 #include "csv/vm_lease.h"
-#include "storage/persistent_reservation.h"
 
 static uint64_t bit_of(uint32_t node)
 {

@@ -9,7 +9,7 @@
 #ifndef CSV_DRIVER_LUN_PARTITION_H
 #define CSV_DRIVER_LUN_PARTITION_H
 
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 /*
  * A new partition, which stays until a process has opened it: after each write to a disk, udev

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "csv/driver/lun.h"
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 /* The place of disks. */
 struct lun_place {

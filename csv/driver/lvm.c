@@ -34,9 +34,9 @@
 #include "csv/driver/lvm_users.h"
 #include "csv/driver/multipath.h"
 #include "csv/faults.h"
+#include "csv/storage/mounts.h"
 #include "csv/volume.h"
 #include "messages/volume.h"
-#include "storage/mounts.h"
 
 static const char source[] = "clusterd-lvm"; /* of the mount with the links */
 

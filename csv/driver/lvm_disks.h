@@ -7,7 +7,7 @@
 
 #include "csv/driver/driver.h"
 #include "csv/driver/lvm_group.h"
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 /* The disk with that id in the spec; NULL: there is none. */
 const struct volume_disk *lvm_find_disk(const struct volume_spec *spec, uint64_t id);

@@ -17,7 +17,7 @@
 #include <stdint.h>
 
 #include "csv/driver/lun.h"
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 enum { GROUP_NAME_SIZE = 48, GROUP_EXTENT_MIB = 4, GROUP_MARK_SIZE = 160 };
 

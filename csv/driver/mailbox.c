@@ -11,8 +11,8 @@
 #include "base/mem.h"
 #include "csv/driver/directory_status.h"
 #include "csv/driver/lun_private.h"
-#include "storage/lun_device.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/lun_device.h"
+#include "csv/storage/persistent_reservation.h"
 
 enum { NAME_SIZE = 32 };
 

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storage/lun_device.h"
+#include "csv/storage/lun_device.h"
 
 /*
  * From now on, and after each boot, writes are queued for at least that long. name: of the volume.

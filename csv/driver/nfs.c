@@ -18,8 +18,8 @@
 #include "csv/driver/drivers.h"
 #include "csv/driver/existing/signs_of_use.h"
 #include "csv/faults.h"
+#include "csv/storage/mounts.h"
 #include "messages/volume.h"
-#include "storage/mounts.h"
 
 enum { HOST_SIZE = 256, ADDRESS_SIZE = 64, OPTIONS_SIZE = 512 };
 

@@ -11,7 +11,7 @@
 #include "csv/driver/device_users.h"
 #include "csv/driver/lun_private.h"
 #include "csv/reservation_key.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 
 /* A free place between the marks of cut keys and the leases. */
 enum { FREE_PLACE = 3 << 20 };

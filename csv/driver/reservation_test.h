@@ -47,7 +47,7 @@ struct reservation_test {
  *	-ENOENT		this node has no such LUN, or no path to it works
  *	-EINVAL		there is no such step
  *	-ENOTEMPTY	"look": there are still keys
- *	other		as of storage/scsi.h
+ *	other		as of csv/storage/scsi.h
  */
 int reservation_test_do(const struct reservation_test *test, const char *what, bool *ret_no_abort,
 			char *why);

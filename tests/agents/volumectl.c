@@ -20,9 +20,9 @@
 #include "base/cleanup.h"
 #include "csv/driver/driver.h"
 #include "csv/reservation_key.h"
+#include "csv/storage/persistent_reservation.h"
+#include "csv/storage/scsi.h"
 #include "messages/message.h"
-#include "storage/persistent_reservation.h"
-#include "storage/scsi.h"
 
 enum { PORTALS_MAX = 8, PASSWORD_SIZE = 300 };
 

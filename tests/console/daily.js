@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // An administrator's day. It begins with web1 on n1 and db1 on n2, and with the users of tests/lab/lib/console.sh.
 import assert from "node:assert/strict";
-import { EFFECTS } from "../../console/dialogs/effects.js";
+import { EFFECTS } from "../../frontends/console/dialogs/effects.js";
 import { DESKTOP, ctl, farCtl, lab, open, serve, steps, until } from "./browser.js";
 
 const HOSTILE = "<b id=planted>bold</b> 'a' \"b\" $(c)";

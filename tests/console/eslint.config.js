@@ -14,7 +14,8 @@ export default [
     },
   },
   // The type checker knows the browser's names.
-  { files: ["console/**/*.js"], rules: { "no-undef": "off" } },
-  { files: ["console/**/*.js"], ignores: ["console/lib/daemon.js"], rules: { "no-restricted-globals": ["error", "cockpit"] } },
+  { files: ["frontends/console/**/*.js"], rules: { "no-undef": "off" } },
+  { files: ["frontends/console/**/*.js"], ignores: ["frontends/console/lib/daemon.js"],
+    rules: { "no-restricted-globals": ["error", "cockpit"] } },
   { files: ["tests/**/*.js"], languageOptions: { globals: Object.fromEntries(TEST_GLOBALS.map(name => [name, "readonly"])) } },
 ];

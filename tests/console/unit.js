@@ -2,12 +2,12 @@
 // The parts of the page that need no browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { riskOf } from "../../console/dialogs/risks.js";
-import { Terminal, keyText } from "../../console/guest/terminal.js";
-import { run } from "../../console/lib/daemon.js";
-import { model } from "../../console/lib/model.js";
-import { searchVms } from "../../console/lib/vm_search.js";
-import { bytes, commandLine, duration, label, when } from "../../console/lib/words.js";
+import { riskOf } from "../../frontends/console/dialogs/risks.js";
+import { Terminal, keyText } from "../../frontends/console/guest/terminal.js";
+import { run } from "../../frontends/console/lib/daemon.js";
+import { model } from "../../frontends/console/lib/model.js";
+import { searchVms } from "../../frontends/console/lib/vm_search.js";
+import { bytes, commandLine, duration, label, when } from "../../frontends/console/lib/words.js";
 
 function shown(pieces) {
   const terminal = new Terminal();

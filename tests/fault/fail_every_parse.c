@@ -16,7 +16,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterd/control/command.h"
+#include "clusterd/control/command/command.h"
 #include "clusterd/core/core.h"
 #include "clusterd/runtime.h"
 #include "clusterd/secrets.h"

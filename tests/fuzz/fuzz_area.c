@@ -4,7 +4,7 @@
 // sense data of a unit. The first byte chooses the kind; with its highest bit the checksum is made
 // right.
 //
-// Covers: csv/lun_layout.c csv/vm_lease.c storage/scsi.c
+// Covers: csv/lun_layout.c csv/vm_lease.c csv/storage/scsi.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>
@@ -14,8 +14,8 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "csv/lun_layout.h"
+#include "csv/storage/scsi.h"
 #include "csv/vm_lease.h"
-#include "storage/scsi.h"
 
 #define CLUSTER "5c0ffee5-0000-4000-8000-00000000beef"
 #define VM "0badcafe-1111-4222-8333-00000000f00d"

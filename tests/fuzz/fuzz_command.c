@@ -4,7 +4,7 @@
 // list of blocks, each a packed command. The log leaps to a Force that has a boot id, as in the
 // store of the node that wrote it; one without came as all others do.
 //
-// Covers: wire/command.c clusterd/core/apply.c clusterd/core/cluster/apply_node.c
+// Covers: lib/wire/command.c clusterd/core/apply.c clusterd/core/cluster/apply_node.c
 // clusterd/core/vm/apply_definition.c clusterd/core/vm/apply_settings.c
 // clusterd/core/vm/apply_wanted_state.c clusterd/core/vm/apply_report.c
 // clusterd/core/fencing/apply_fence.c clusterd/core/fencing/apply_device.c

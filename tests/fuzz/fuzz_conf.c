@@ -2,7 +2,7 @@
 //
 // Fuzzes the parser of clusterd.conf.
 //
-// Covers: conf/conf.c
+// Covers: lib/conf/conf.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>

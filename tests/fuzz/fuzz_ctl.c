@@ -6,8 +6,8 @@
 // The daemon is in this process, behind connect() and send(), and time passes only in calls that
 // sleep: so nothing is waited for.
 //
-// Covers: api/connection.c clusterctl/client/session.c clusterctl/report/show.c
-// clusterctl/cli/table.c api/health.c clusterctl/cmd/status.c clusterctl/cmd/vm.c
+// Covers: lib/api/connection.c clusterctl/client/session.c clusterctl/report/show.c
+// clusterctl/cli/table.c lib/api/health.c clusterctl/cmd/status.c clusterctl/cmd/vm.c
 // clusterctl/cmd/node.c clusterctl/client/wait_operation.c clusterctl/cmd/operation.c
 // clusterctl/cmd/events.c clusterctl/cmd/cluster.c clusterctl/cmd/fence.c clusterctl/cmd/volume.c
 // clusterctl/cmd/settings.c clusterctl/report/change.c clusterctl/cli/complete.c

@@ -2,8 +2,9 @@
 //
 // Fuzzes definitions from users. An accepted one must survive being stored, started and compared.
 //
-// Covers: domain/definition.c domain/xml_tree.c domain/hardware_read.c domain/hardware_devices.c
-// domain/hardware.c domain/canonical.c domain/metadata.c domain/import.c
+// Covers: lib/domain/definition.c lib/domain/xml_tree.c lib/domain/hardware_read.c
+// lib/domain/hardware_devices.c
+// lib/domain/hardware.c lib/domain/canonical.c lib/domain/metadata.c lib/domain/import.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 // an input chooses: 0 takes the rest as a whole frame, any other as the body of that type, behind a
 // header that is right.
 //
-// Covers: wire/frame.c wire/message.c wire/limits.c
+// Covers: lib/wire/frame.c lib/wire/message.c lib/wire/limits.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>

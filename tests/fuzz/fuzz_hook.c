@@ -6,7 +6,7 @@
 // The other end of each socket is in this process, behind connect(), send(), open(), libqb's loop
 // and unix_socket.h; nothing is waited for.
 //
-// Covers: agents/hook/ask_daemon.c clusterd/hook_socket.c domain/metadata.c
+// Covers: agents/hook/ask_daemon.c clusterd/hook_socket.c lib/domain/metadata.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 //
 // Fuzzes JSON from users, read into any message of the schema. The first byte chooses which.
 //
-// Covers: wire/json.c wire/json_parse.c wire/limits.c
+// Covers: lib/wire/json.c lib/wire/json_parse.c lib/wire/limits.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>

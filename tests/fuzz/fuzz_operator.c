@@ -4,7 +4,7 @@
 // input is a script (fuzz.h): the client's rights, then one block a request.
 //
 // Covers: clusterd/control/client.c clusterd/control/read.c
-// clusterd/control/command.c clusterd/control/command_vm.c
+// clusterd/control/command/command.c clusterd/control/command/vm.c
 #include "tests/fuzz/fuzz.h"
 
 #include <poll.h>
@@ -19,7 +19,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterd/control/command.h"
+#include "clusterd/control/command/command.h"
 #include "clusterd/control/private.h"
 #include "clusterd/core/apply.h"
 #include "clusterd/secrets.h"

@@ -5,8 +5,8 @@
 // The first byte of an input chooses; texts end at a zero byte. qemu-img is not run: run_program()
 // is here.
 //
-// Covers: agents/vm/backing_chain.c agents/vm/capabilities.c base/text.c
-// clusterctl/client/secret_input.c domain/volume_path.c migrate/libvirt/disk_error.c
+// Covers: agents/vm/backing_chain.c agents/vm/capabilities.c lib/base/text.c
+// clusterctl/client/secret_input.c lib/domain/volume_path.c migrate/libvirt/disk_error.c
 #include "tests/fuzz/fuzz.h"
 
 #include <errno.h>

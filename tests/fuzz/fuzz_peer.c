@@ -3,16 +3,16 @@
 // Fuzzes what a site reads from a peer: heads of frames, tokens, the record of a point, and the
 // description of a replica. The first byte of an input chooses.
 //
-// Covers: peer/frame.c peer/token.c backup/replica_file.c
+// Covers: backup/peer/frame.c backup/peer/token.c backup/replica_file.c
 #include "tests/fuzz/fuzz.h"
 
 #include <string.h>
 #include <strings.h>
 
+#include "backup/peer/frame.h"
+#include "backup/peer/token.h"
 #include "backup/replica_file.h"
 #include "base/mem.h"
-#include "peer/frame.h"
-#include "peer/token.h"
 
 const unsigned int fuzz_rounds = 10000;
 

@@ -5,7 +5,7 @@
 
 # The core and the frames compiled anew, with a schema that has more in it.
 check_LIBRARIES += %D%/libnext.a
-%C%_libnext_a_SOURCES = $(clusterd_core_libcore_a_SOURCES) $(wire_libwire_a_SOURCES)
+%C%_libnext_a_SOURCES = $(clusterd_core_libcore_a_SOURCES) $(lib_wire_libwire_a_SOURCES)
 nodist_%C%_libnext_a_SOURCES = %D%/wire/schema.pb-c.c
 # Included first, its guard keeps out the other one.
 %C%_libnext_a_CPPFLAGS = -DWITH_NEXT_SCHEMA -include %D%/wire/schema.pb-c.h $(AM_CPPFLAGS)
@@ -20,9 +20,9 @@ CLEANFILES += %D%/wire/schema.proto %D%/wire/schema.pb-c.c %D%/wire/schema.pb-c.
 	%D%/next.o %D%/next.all %D%/next.names
 EXTRA_DIST += %D%/schema.sed
 
-%D%/wire/schema.pb-c.c: wire/schema.proto %D%/schema.sed
+%D%/wire/schema.pb-c.c: lib/wire/schema.proto %D%/schema.sed
 	$(AM_V_GEN)$(MKDIR_P) %D%/wire && \
-		$(SED) -f $(srcdir)/%D%/schema.sed $(srcdir)/wire/schema.proto \
+		$(SED) -f $(srcdir)/%D%/schema.sed $(srcdir)/lib/wire/schema.proto \
 			>%D%/wire/schema.proto && \
 		cd %D% && $(PROTOC_C) --proto_path=. --c_out=. wire/schema.proto
 

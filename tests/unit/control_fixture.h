@@ -14,7 +14,7 @@
 #include <jansson.h>
 
 #include "clusterd/control/read.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 
 /*
  * With n VMs web0, web1, … that run on n1 and n2 in turn, with definitions of that size. The

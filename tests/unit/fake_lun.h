@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storage/scsi.h"
+#include "csv/storage/scsi.h"
 
 enum { FAKE_NEXUSES = 16, FAKE_ATTENTIONS = 8, FAKE_BLOCK = 512 };
 

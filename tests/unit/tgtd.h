@@ -12,7 +12,7 @@
 #include <sys/types.h>
 
 #include "base/cleanup.h"
-#include "storage/scsi.h"
+#include "csv/storage/scsi.h"
 
 #define TGTD_TARGET "iqn.2026-01.test.clusterd:array"
 

@@ -3,15 +3,15 @@
 #include <errno.h>
 
 #include "api/json_field.h"
+#include "backup/peer/connect.h"
+#include "backup/peer/token.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/site/peer_call.h"
 #include "clusterctl/site/site.h"
-#include "peer/connect.h"
-#include "peer/token.h"
 
 #define ROOM_MIN (UINT64_C(1) << 20)
 #define ROOM_MAX (UINT64_C(1) << 53)

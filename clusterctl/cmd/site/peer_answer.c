@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * peer answer: the handler of the receiver (peer/README.md). A peer is not trusted. It changes
- * only the VMs whose points it has sent. It learns the uuid of each VM, and whether it runs.
+ * peer answer: the handler of the receiver (backup/peer/README.md). A peer is not trusted. It
+ * changes only the VMs whose points it has sent. It learns the uuid of each VM, and whether it
+ * runs.
  */
 #include <sys/mman.h>
 #include <unistd.h>
@@ -12,12 +13,12 @@
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/arguments.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/import/import.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/lock.h"
 #include "clusterctl/site/standby.h"
 #include "clusterctl/site/takeover.h"
-#include "clusterctl/vm/import.h"
 #include "process/clock.h"
 #include "wire/limits.h"
 

@@ -6,7 +6,7 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/site/copies.h"

@@ -3,7 +3,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/bridges.h"
 #include "clusterctl/site/peer_call.h"

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/site/peer_call.h"

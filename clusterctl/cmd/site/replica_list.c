@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/site/copies.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/replica.h"

@@ -12,7 +12,7 @@
 #include "backup/draft.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_vms.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/site/lock.h"

@@ -4,7 +4,7 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore_settings.h"
-#include "clusterctl/commands/commands.h"
+#include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/arrival.h"
 #include "clusterctl/site/copy_volume.h"

@@ -10,9 +10,9 @@
 #include "base/mem.h"
 #include "csv/driver/directory_status.h"
 #include "csv/driver/lun_private.h"
+#include "csv/storage/persistent_reservation.h"
 #include "messages/volume.h"
 #include "process/clock.h"
-#include "storage/persistent_reservation.h"
 
 enum { BLOCKS_SIZE = AREA_NODES * AREA_BLOCK };
 

@@ -20,7 +20,7 @@ start_gates() { # NODE...
 	done_ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN=gate \
 		-addext subjectAltName=IP:10.77.0.1,IP:10.77.0.2 -keyout "$here/key.pem" -out "$here/cert.pem"
 	# The gate's user may have no way to the build.
-	install -D "$LAB_BUILD/gate/clusterd-gate" "$here/gate/clusterd-gate"
+	install -D "$LAB_BUILD/frontends/gate/clusterd-gate" "$here/gate/clusterd-gate"
 	install -D "$LAB_BUILD/clusterctl/clusterctl" "$here/clusterctl/clusterctl"
 	chmod -R a+rX "$here"
 	for role in "${gate_roles[@]}"; do

@@ -27,7 +27,7 @@ wrap_qemu() {
 # Before all others: what an administrator types, and what clusterctl looks for. From the root of the node, too.
 give_programs() {
 	mkdir -p run/lab/sbin
-	ln -s "$LAB_BUILD"/{clusterctl/clusterctl,clusterd/clusterd,vault/clusterd-vault} \
+	ln -s "$LAB_BUILD"/{clusterctl/clusterctl,clusterd/clusterd,backup/vault/clusterd-vault} \
 		"$lab_home"/lib/{systemctl,journalctl} run/lab/sbin
 	mount --bind run/lab/sbin usr/local/sbin
 }

@@ -32,7 +32,7 @@ product_prepares_libvirtd() {
 
 # It is stopped until its administrator has set it up.
 product_supervise_vault() {
-	supervise clusterd-vault 0.2 true "$LAB_BUILD/vault/clusterd-vault" serve
+	supervise clusterd-vault 0.2 true "$LAB_BUILD/backup/vault/clusterd-vault" serve
 }
 
 clusterctl() {

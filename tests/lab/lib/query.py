@@ -7,7 +7,7 @@ tests/lab/README.md explains the words of a query. Standard input is what cluste
     query.py field EXPRESSION FIELD WORD...   exits with 0 if FIELD matches in the object, or in one of the list
                                               of objects, that EXPRESSION selects from the document d
 
-Cases poll with this program, so it imports little and parses only the rows of messages/*.def that it needs.
+Cases poll with this program, so it imports little and parses only the rows of lib/messages/*.def that it needs.
 """
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ import os
 import re
 import sys
 
-MESSAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../messages")
+MESSAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../lib/messages")
 STRING = r'"((?:\\.|[^"\\])*)"'
 CONDITION = r"(?s)([a-z_0-9]+)([=~:])(.*)"
 
 
 class BadQuery(Exception):
-    """The query names a message or an argument that messages/*.def does not have."""
+    """The query names a message or an argument that lib/messages/*.def does not have."""
 
 
 def read_catalogue() -> str:
@@ -38,7 +38,7 @@ CATALOGUE = read_catalogue()
 
 
 class Message:
-    """A row of messages/*.def. Its words of the first release and of today have {name} for each argument."""
+    """A row of lib/messages/*.def. Its words of the first release and of today have {name} for each argument."""
 
     def __init__(self, key: str) -> None:
         row = re.search(rf'"{re.escape(key)}",\s*"([\w ]*)",((?:{STRING}|[^"])*?)\)\n(?!\t)', CATALOGUE)

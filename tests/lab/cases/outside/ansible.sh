@@ -8,7 +8,7 @@ need_programs ansible-playbook:ansible-core
 start_gates n2
 home=$lab_dir/shared/gate
 mkdir -p "$home/collections/ansible_collections/clusterd" "$scratch/store"
-cp -r "$lab_home/../../ansible" "$home/collections/ansible_collections/clusterd/cluster"
+cp -r "$lab_home/../../frontends/ansible" "$home/collections/ansible_collections/clusterd/cluster"
 guests+=(web1)
 lab guest web1 96 >"$home/web1.xml"
 # The first endpoint has no gate.

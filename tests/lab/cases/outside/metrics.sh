@@ -4,9 +4,9 @@
 # set: more
 need_programs promtool:prometheus
 top=$lab_home/../..
-done_ promtool test rules "$top/tests/unit/metrics/test_alerts.yml"
+done_ promtool test rules "$top/tests/unit/frontends/metrics/test_alerts.yml"
 field '{"groups": [{"name": "dashboard", "rules": [{"record": "panel%d" % p["id"], "expr": t["expr"]}
-	for p in d["panels"] for t in p.get("targets", [])]}]}' <"$top/metrics/dashboard.json" |
+	for p in d["panels"] for t in p.get("targets", [])]}]}' <"$top/frontends/metrics/dashboard.json" |
 	sed 's/[$]__rate_interval/1m/g' >"$scratch/panels.yml"
 done_ promtool check rules "$scratch/panels.yml"
 
@@ -32,7 +32,7 @@ for node in $(nodes); do done_ promtool check metrics <"$scratch/$node.prom"; do
 equal "facts told twice" "" "$(grep -hE '^clusterd_(vm|node|volume|fence)' "$scratch"/*.prom | cut -d ' ' -f 1 | sort | uniq -d)"
 # This lab has no backup and no channel.
 equal "metrics of rules and dashboard that nobody tells" "clusterd_notifications_failing clusterd_vm_backup_timestamp_seconds" \
-	"$(comm -23 <(grep -oh 'clusterd_[a-z_]*' "$top"/metrics/{alerts.yml,dashboard.json} | sort -u) \
+	"$(comm -23 <(grep -oh 'clusterd_[a-z_]*' "$top"/frontends/metrics/{alerts.yml,dashboard.json} | sort -u) \
 		<(grep -oh '^[a-z_]*' "$scratch"/*.prom | sort -u) | xargs)"
 
 note "the file for node_exporter follows the daemon"

@@ -3,7 +3,7 @@
 #include "agents/notify/quorum.h"
 #include "api/json_field.h"
 #include "base/buf.h"
-#include "tests/unit/metrics/quoted_json.h"
+#include "tests/unit/frontends/metrics/quoted_json.h"
 #include "tests/unit/unit.h"
 
 #define NODE "{'key':'node n3','severity':'warning','subjects':['n3']}"

@@ -10,7 +10,7 @@
 #include "agents/notify/message.h"
 #include "api/json_field.h"
 #include "process/run.h"
-#include "tests/unit/metrics/quoted_json.h"
+#include "tests/unit/frontends/metrics/quoted_json.h"
 #include "tests/unit/unit.h"
 
 #define PROGRAM "{'kind':'program','params':{'name':'sms'}}"

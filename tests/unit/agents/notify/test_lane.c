@@ -2,7 +2,7 @@
 /* A lane with a daemon and jobs of this file's making, which take the place of the real ones. */
 #include "agents/notify/lane.h"
 #include "api/json_field.h"
-#include "tests/unit/metrics/quoted_json.h"
+#include "tests/unit/frontends/metrics/quoted_json.h"
 #include "tests/unit/unit.h"
 
 #define LEADER "{'open':true,'leads':true,'last':3}"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "csv/reservation_key.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 #include "tests/unit/tgtd.h"
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"

@@ -3,7 +3,7 @@
 #include "clusterctl/vm/settings_compare.h"
 
 #include "api/json_field.h"
-#include "clusterd/control/view.h"
+#include "clusterd/control/view/view.h"
 #include "tests/unit/unit.h"
 
 static json_t *record_of(const struct view_table *table)

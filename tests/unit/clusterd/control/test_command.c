@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests operators' change requests: which become commands, and which are refused. */
-#include "clusterd/control/command.h"
+#include "clusterd/control/command/command.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests giving disks their stable names in operators' requests. */
-#include "clusterd/control/command_disk_name.h"
+#include "clusterd/control/command/disk_name.h"
 
 #include <string.h>
 

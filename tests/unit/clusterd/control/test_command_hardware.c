@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests operators' requests about the hardware of a VM. */
-#include "clusterd/control/command.h"
+#include "clusterd/control/command/command.h"
 #include "clusterd/core/state/feature.h"
 #include "domain/definition.h"
 #include "tests/unit/control_fixture.h"

@@ -17,7 +17,7 @@
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
 #include "messages/volume.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 #include "tests/unit/disk_user.h"
 #include "tests/unit/fake_lun.h"
 #include "tests/unit/said.h"

@@ -10,7 +10,7 @@
 
 #include "csv/driver/lun_private.h"
 #include "csv/reservation_key.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 #include "tests/unit/fake_lun.h"
 #include "tests/unit/unit.h"
 

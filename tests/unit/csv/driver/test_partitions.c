@@ -15,7 +15,7 @@
 
 #include "csv/driver/lun.h"
 #include "csv/reservation_key.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 #include "tests/sim/rng.h"
 #include "tests/unit/fake_lun.h"
 #include "tests/unit/unit.h"

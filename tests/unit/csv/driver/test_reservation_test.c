@@ -11,7 +11,7 @@
 
 #include "base/mem.h"
 #include "csv/reservation_key.h"
-#include "storage/persistent_reservation.h"
+#include "csv/storage/persistent_reservation.h"
 #include "tests/unit/disk_user.h"
 #include "tests/unit/fake_lun.h"
 #include "tests/unit/said.h"

@@ -12,8 +12,8 @@
 
 #include "csv/driver/lun.h"
 #include "csv/reservation_key.h"
+#include "csv/storage/persistent_reservation.h"
 #include "process/clock.h"
-#include "storage/persistent_reservation.h"
 #include "tests/unit/tgtd.h"
 #include "tests/unit/unit.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "clusterd/control/view_backup.h"
+#include "clusterd/control/view/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/snapshot/new_files.h"

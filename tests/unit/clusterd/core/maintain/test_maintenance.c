@@ -3,7 +3,7 @@
 #include "clusterd/core/maintain/maintenance.h"
 #include "messages/maintain.h"
 #include "tests/trace/world.h"
-#include "tests/unit/metrics/quoted_json.h"
+#include "tests/unit/frontends/metrics/quoted_json.h"
 #include "tests/unit/unit.h"
 #include "wire/json.h"
 #include "wire/message.h"

@@ -2,7 +2,7 @@
 #include "clusterd/core/outside/outside.h"
 #include "clusterd/core/state/feature.h"
 #include "tests/unit/apply_fixture.h"
-#include "tests/unit/metrics/quoted_json.h"
+#include "tests/unit/frontends/metrics/quoted_json.h"
 #include "tests/unit/unit.h"
 #include "wire/json.h"
 #include "wire/message.h"

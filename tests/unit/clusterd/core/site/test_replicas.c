@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "clusterd/control/view_site.h"
+#include "clusterd/control/view/site.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/placement/place.h"

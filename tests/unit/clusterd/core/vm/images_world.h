@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_CLUSTERD_CORE_VM_IMAGES_WORLD_H
 #define TESTS_UNIT_CLUSTERD_CORE_VM_IMAGES_WORLD_H
 
-#include "clusterd/control/command.h"
+#include "clusterd/control/command/command.h"
 #include "clusterd/core/state/feature.h"
 #include "tests/trace/images.h"
 #include "tests/trace/world.h"

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "clusterd/control/command.h"
+#include "clusterd/control/command/command.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"

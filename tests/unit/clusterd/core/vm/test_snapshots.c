@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "clusterd/control/command.h"
-#include "clusterd/control/view_disk_work.h"
+#include "clusterd/control/command/command.h"
+#include "clusterd/control/view/disk_work.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
 #include "messages/retention.h"

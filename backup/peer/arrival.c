@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/peer/arrival.h"
+
+#include <errno.h>
+#include <libnbd.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "backup/peer/stream.h"
+#include "backup/peer/visit.h"
+#include "backup/qcow2.h"
+#include "backup/remove.h"
+#include "backup/sums.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "process/clock.h"
+
+#define NOTE PEER_INCOMING "/note.json"
+
+enum {
+	NOTE_MAX = 1 << 20,
+	NOTE_EVERY_MS = 2000,
+	WRITER_GONE_S = 20 * 60,
+	SECTOR = 512,
+	CHAIN_LONG = 64, /* images; it leaves room for a site's own points on top */
+	JOIN_MIN = 16,
+};
+
+bool peer_is_image(const struct backup_point *point, const struct backup_file *file)
+{
+	for (size_t i = 0; i < point->n_disks; i++)
+		if (backup_point_image(point, point->disks[i].target) == file)
+			return true;
+	return false;
+}
+
+/* ---------------------------------------------------------------- the note */
+
+static json_t *read_note(const char *vm_path)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/" NOTE, vm_path);
+	json_t *note = NULL;
+
+	backup_file_read_json(path, NOTE_MAX, &note);
+	return note;
+}
+
+static int write_note(const struct peer_arrival *arrival, bool is_open, struct buf *why)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/" NOTE, arrival->vm_path);
+	_cleanup_(json_decrefp) json_t *note = NULL;
+	struct utsname host = { 0 };
+	int r = backup_file_sync(arrival->point->path);
+
+	uname(&host);
+	note = json_pack("{sO ss sI sI ss sI}", "what", arrival->what, "directory",
+			 strrchr(arrival->point->path, '/') + 1, "disk", (json_int_t)arrival->disk,
+			 "offset", (json_int_t)arrival->offset, "writer",
+			 is_open ? host.nodename : "", "at_s",
+			 (json_int_t)(clock_wall_ms() / 1000));
+	if (r == 0)
+		r = backup_file_write_json(path, note);
+	return r < 0 ? backup_fail_at(why, r, path) : 0;
+}
+
+char *peer_arrival_begun(const char *vm_path, const char *key)
+{
+	_cleanup_(json_decrefp) json_t *note = read_note(vm_path);
+	const char *peer, *name;
+	json_int_t disk, offset;
+
+	if (json_unpack(note, "{s{ss ss} sI sI}", "what", "peer", &peer, "name", &name, "disk",
+			&disk, "offset", &offset) < 0 || strcmp(peer, key) != 0)
+		return NULL;
+	return disk || offset ? mem_strdup(name) : NULL;
+}
+
+static bool image_is_as_made(const struct backup_point *point, const struct backup_disk *disk)
+{
+	_cleanup_(freep) char *path = backup_point_image_path(point, disk->target);
+	_cleanup_(freep) char *backing = backup_qcow2_backing(disk->parent, disk->target);
+	struct backup_qcow2 header;
+
+	return backup_qcow2_read(path, &header) == 0 && header.is_plain &&
+	       header.size == disk->size && strcmp(header.backing, backing) == 0 &&
+	       (!*backing || strcmp(header.backing_format, "qcow2") == 0);
+}
+
+/* A store may have no locks between nodes, so another node's fresh work is never continued. */
+static bool resume(struct peer_arrival *arrival)
+{
+	_cleanup_(json_decrefp) json_t *note = read_note(arrival->vm_path);
+	struct backup_point *point = arrival->point;
+	const char *directory, *writer;
+	json_int_t disk, offset, at_s;
+	struct utsname host = { 0 };
+	json_t *what;
+	bool is_good;
+
+	uname(&host);
+	if (json_unpack(note, "{so ss sI sI ss sI}", "what", &what, "directory", &directory, "disk",
+			&disk, "offset", &offset, "writer", &writer, "at_s", &at_s) < 0 ||
+	    !json_equal(what, arrival->what) ||
+	    strncmp(directory, PEER_ARRIVING, strlen(PEER_ARRIVING)) != 0 ||
+	    !text_valid_name(directory + 1, BACKUP_NAME_MAX) || disk < 0 || offset < 0 ||
+	    (size_t)disk + (offset > 0) > point->n_disks || offset % SECTOR ||
+	    (*writer && strcmp(writer, host.nodename) != 0 &&
+	     at_s > (json_int_t)(clock_wall_ms() / 1000) - WRITER_GONE_S))
+		return false;
+	point->path = mem_printf("%s/%s", arrival->vm_path, directory);
+	is_good = backup_is_directory(point->path) &&
+		  (!offset || (uint64_t)offset < point->disks[disk].size);
+	for (size_t i = 0; is_good && i < (size_t)disk + (offset > 0); i++)
+		is_good = image_is_as_made(point, &point->disks[i]);
+	if (!is_good) {
+		free(steal_ptr(point->path));
+		return false;
+	}
+	arrival->disk = (size_t)disk;
+	arrival->offset = (uint64_t)offset;
+	return true;
+}
+
+int peer_arrival_begin(struct peer_arrival *arrival, struct buf *why)
+{
+	_cleanup_(freep) char *stem = mem_printf("%s/" PEER_ARRIVING, arrival->vm_path);
+	_cleanup_(argv_free) struct argv names = { 0 };
+	int r;
+
+	if (resume(arrival))
+		return write_note(arrival, true, why);
+	backup_directory_list(arrival->vm_path, &names);
+	for (size_t i = 0; i < names.count; i++) {
+		_cleanup_(freep) char *path = mem_printf("%s/%s", arrival->vm_path, names.items[i]);
+
+		if (strncmp(path, stem, strlen(stem)) == 0)
+			backup_discard(path, arrival->progress);
+	}
+	arrival->point->path = backup_path_unique(stem);
+	r = mkdir(arrival->point->path, 0700) < 0 ? -errno : backup_file_sync(arrival->vm_path);
+	return r < 0 ? backup_fail_at(why, r, arrival->point->path)
+		     : write_note(arrival, true, why);
+}
+
+void peer_arrival_end(struct peer_arrival *arrival, bool may_go_on)
+{
+	_cleanup_(freep) char *note = mem_printf("%s/" NOTE, arrival->vm_path);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (may_go_on) {
+		write_note(arrival, false, &why);
+		return;
+	}
+	unlink(note);
+	if (arrival->point->path)
+		backup_discard(arrival->point->path, arrival->progress);
+}
+
+/* ---------------------------------------------------------------- small files */
+
+static bool has_content(const struct backup_point *point, const struct backup_file *file,
+			struct buf *content)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
+	char sha256[BACKUP_SHA256_SIZE];
+
+	buf_reset(content);
+	if (backup_file_read(path, file->sum.length, content) < 0)
+		return false;
+	backup_sha256(buf_str(content), content->len, sha256);
+	return content->len == file->sum.length && strcmp(sha256, file->sum.sha256) == 0;
+}
+
+json_t *peer_arrival_lacks(struct peer_arrival *arrival, const struct backup_point *base)
+{
+	const struct backup_point *point = arrival->point;
+	_cleanup_(buf_free) struct buf content = { 0 };
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < point->n_files; i++) {
+		const struct backup_file *file = &point->files[i];
+		_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
+
+		if (peer_is_image(point, file) ||
+		    (has_content(point, file, &content) && backup_file_sync(path) == 0))
+			continue;
+		unlink(path);
+		if (!base || !has_content(base, file, &content) ||
+		    backup_file_write(path, buf_str(&content), content.len) < 0)
+			json_array_append_new(names, json_string(file->name));
+		backup_progress_step(arrival->progress, 0);
+	}
+	return names;
+}
+
+static int get_file(struct peer_arrival *arrival, const char *name, struct buf *why)
+{
+	const struct backup_file *file = backup_point_file(arrival->point, name);
+	_cleanup_(freep) char *path = mem_printf("%s/%s", arrival->point->path, name);
+	_cleanup_(peer_stream_free) struct peer_stream stream = {
+		arrival->line, file->sum.length, .room = arrival->room
+	};
+	_cleanup_(buf_free) struct buf content = { 0 };
+	int r = peer_stream_get_file(&stream, path, why);
+
+	if (r == 0 && !has_content(arrival->point, file, &content))
+		return backup_fail(why, -EBADMSG, "%s does not match its checksum", name);
+	return r;
+}
+
+/* ---------------------------------------------------------------- disks */
+
+static int put_extent(struct backup_image *image, const struct backup_extent *extent,
+		      struct buf *why)
+{
+	int r = 0;
+
+	if (extent->offset % SECTOR || extent->length % SECTOR)
+		return backup_fail(why, -EILSEQ, "the sender's data are no whole sectors");
+	if (extent->data)
+		r = nbd_pwrite(image->nbd, extent->data, extent->length, extent->offset, 0);
+	else if (extent->length)
+		r = nbd_zero(image->nbd, extent->length, extent->offset, 0);
+	return r < 0 ? backup_image_fail(image, why) : 0;
+}
+
+static int open_image(struct peer_arrival *arrival, struct backup_image **ret, struct buf *why)
+{
+	const struct backup_disk *disk = &arrival->point->disks[arrival->disk];
+	_cleanup_(freep) char *path = backup_point_image_path(arrival->point, disk->target);
+	_cleanup_(freep) char *backing = backup_qcow2_backing(disk->parent, disk->target);
+
+	if (arrival->offset)
+		return backup_image_reopen(path, ret, why);
+	unlink(path);
+	return backup_image_create(path, backing, disk->size, ret, why);
+}
+
+/* The image's length counts, because a sector on the line can take a cluster and a table there. */
+static int take_room(struct peer_arrival *arrival, const struct backup_image *image,
+		     uint64_t *length, struct buf *why)
+{
+	uint64_t before = *length;
+	struct stat st;
+
+	if (!arrival->room)
+		return 0;
+	if (stat(image->label, &st) < 0)
+		return backup_fail_at(why, -errno, image->label);
+	if ((uint64_t)st.st_size > before)
+		*length = (uint64_t)st.st_size;
+	/* A transfer that goes on has had room for its earlier part. */
+	if (!before && arrival->offset)
+		return 0;
+	return peer_room_take(arrival->room, *length - before, arrival->line, why);
+}
+
+/* What was written beyond the note is the point's content, too, and is only written again. */
+static int get_disk(struct peer_arrival *arrival, struct buf *why)
+{
+	_cleanup_(backup_image_freep) struct backup_image *image = NULL;
+	_cleanup_(peer_stream_free) struct peer_stream stream = {
+		arrival->line, arrival->point->disks[arrival->disk].size, arrival->offset,
+		.marked = arrival->offset
+	};
+	_cleanup_(buf_free) struct buf ignored = { 0 };
+	uint64_t noted_ms = clock_ms(), length = 0;
+	int r = open_image(arrival, &image, why);
+
+	while (r == 0) {
+		struct backup_extent extent = { 0 };
+
+		r = take_room(arrival, image, &length, why);
+		if (r == 0)
+			r = peer_stream_get(&stream, &extent, why);
+		if (r == 0)
+			r = put_extent(image, &extent, why);
+		if (r != 0 || extent.length || clock_ms() - noted_ms < NOTE_EVERY_MS)
+			continue;
+		if (nbd_flush(image->nbd, 0) < 0)
+			return backup_image_fail(image, why);
+		arrival->offset = stream.marked;
+		r = write_note(arrival, true, why);
+		noted_ms = clock_ms();
+	}
+	if (r < 0) {
+		if (image && arrival->line->error && backup_image_finish(image, &ignored) == 0)
+			arrival->offset = stream.marked;
+		return r;
+	}
+	r = backup_image_finish(image, why);
+	if (r < 0)
+		return r;
+	arrival->disk++;
+	arrival->offset = 0;
+	return write_note(arrival, true, why);
+}
+
+int peer_arrival_fill(struct peer_arrival *arrival, const json_t *files, struct buf *why)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < json_array_size(files); i++)
+		r = get_file(arrival, json_string_value(json_array_get(files, i)), why);
+	while (r == 0 && arrival->disk < arrival->point->n_disks)
+		r = get_disk(arrival, why);
+	return r;
+}
+
+/* ---------------------------------------------------------------- sealing */
+
+/*
+ * The new image takes in the small ones below it, and is built on a large one. So a chain stays
+ * short however many points are kept, and no older file changes.
+ */
+static int shorten_chain(struct peer_arrival *arrival, const char *target, struct buf *why)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	int r = backup_chain_read(arrival->point, target, &chain, why);
+	uint64_t bytes = 0;
+	size_t n = 0;
+
+	if (r < 0 || chain.n <= CHAIN_LONG)
+		return r;
+	for (; n < chain.n; n++) {
+		uint64_t length = backup_point_image(chain.points[n], target)->sum.length;
+
+		if (n >= JOIN_MIN && chain.n - n < CHAIN_LONG && length > bytes)
+			break;
+		bytes += length;
+	}
+	r = peer_room_take(arrival->room, bytes, arrival->line, why);
+	if (r == 0)
+		r = backup_join(arrival->point, target, n, arrival->progress, why);
+	/* A count of another connection during the join has forgotten these bytes. */
+	return r < 0 ? r : peer_room_check(arrival->room, arrival->line, why);
+}
+
+int peer_arrival_seal(struct peer_arrival *arrival, struct buf *why)
+{
+	struct backup_point *point = arrival->point;
+	int r = 0;
+
+	for (size_t i = 0; i < point->n_files; i++) {
+		struct backup_file *file = &point->files[i];
+		_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
+
+		if (peer_is_image(point, file) &&
+		    (r = backup_sum_file(path, arrival->progress, &file->sum)) < 0)
+			return backup_fail_at(why, r, path);
+		file->checked_ms = clock_wall_ms();
+		file->is_damaged = false;
+	}
+	point->arrived_ms = clock_wall_ms();
+	r = backup_point_save(point, why);
+	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
+		r = shorten_chain(arrival, point->disks[i].target, why);
+	return r;
+}

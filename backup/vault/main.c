@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* clusterd-vault: takes backups of clusters, and lets no sender change or delete them. */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include "config.h"
+
+#include "backup/file.h"
+#include "backup/vault/expire.h"
+#include "backup/vault/list.h"
+#include "backup/vault/setup.h"
+#include "base/mem.h"
+#include "process/clock.h"
+
+enum { EXPIRE_EVERY_MS = 3600 * 1000 };
+
+static const char usage[] =
+	"usage: clusterd-vault [--config DIR] COMMAND\n"
+	"\n"
+	"  setup OPTION...          set the vault up, or change what the options name\n"
+	"    --directory DIR        keep the backups there\n"
+	"    --days N               hold each for so long after the next one has come\n"
+	"    --accept NAME=TOKEN    take backups of that cluster (clusterctl peer token)\n"
+	"    --forget NAME          take no more of that cluster; its backups stay\n"
+	"    --room NAME=SIZE       let that cluster keep at most so much (default: all)\n"
+	"    --port N               listen on this TCP port (default: 16524)\n"
+	"    --address IP           listen only on this address (default: all)\n"
+	"  show                     the settings, and the line that adds it to a cluster\n"
+	"  list                     what has arrived and when, and the room it takes\n"
+	"  serve                    take backups; clusterd-vault.service runs this\n"
+	"\n"
+	"  clusterd-vault setup --directory /srv/vault --days 30 --accept paris=TOKEN\n";
+
+static int start_expiring(const struct vault_settings *settings, int listener, struct buf *why)
+{
+	pid_t parent = getpid(), pid = fork();
+
+	if (pid != 0)
+		return pid > 0 ? 0
+			       : backup_fail(why, -errno, "no process can be started: %s",
+					     strerror(errno));
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	close(listener);
+	while (getppid() == parent) {
+		vault_expire(settings->directory, settings->days, clock_wall_ms());
+		clock_sleep(EXPIRE_EVERY_MS);
+	}
+	_exit(0);
+}
+
+/* Keys with one name share their room. */
+static int make_partners(const struct vault_settings *settings, struct peer_partner *partners,
+			 struct buf *why)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < settings->n_clusters; i++) {
+		const char *name = settings->clusters[i].name;
+		size_t first = (size_t)(vault_settings_find(settings, name) - settings->clusters);
+		uint64_t bytes = vault_settings_room(settings, name);
+
+		partners[i] = settings->clusters[i];
+		if (first < i)
+			partners[i].room = partners[first].room;
+		else if (bytes)
+			r = peer_room_new(settings->directory, name, NULL, bytes, &partners[i].room,
+					  why);
+	}
+	return r;
+}
+
+static int serve(const char *folder, const struct vault_settings *settings, struct buf *why)
+{
+	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
+	struct peer_partner partners[VAULT_CLUSTERS_MAX];
+	const struct peer_site site = { &identity, partners, settings->n_clusters, NULL };
+	_cleanup_(freep) char *key_path = vault_key_path(folder);
+	_cleanup_(backup_closep) int fd = -1;
+	int r = peer_identity_load(key_path, &identity, why);
+
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGCHLD, SIG_DFL);
+	umask(077);
+	if (r == 0 && access(settings->directory, W_OK) < 0)
+		r = backup_fail_at(why, -errno, settings->directory);
+	if (r == 0)
+		r = make_partners(settings, partners, why);
+	if (r == 0)
+		r = peer_listen_open(settings->address, settings->port, &fd, why);
+	if (r == 0)
+		r = start_expiring(settings, fd, why);
+	if (r < 0)
+		return r;
+	sd_notify(1, "READY=1");
+	return peer_listen(&site, fd, why);
+}
+
+static int run_command(const char *folder, int argc, char **argv, struct buf *why)
+{
+	static const struct {
+		const char *word;
+		int (*run)(const char *folder, const struct vault_settings *settings,
+			   struct buf *why);
+	} commands[] = { { "show", vault_show }, { "list", vault_list }, { "serve", serve } };
+	_cleanup_(vault_settings_free) struct vault_settings settings = { 0 };
+
+	if (argc > 0 && strcmp(argv[0], "setup") == 0)
+		return vault_setup(folder, argc - 1, argv + 1, why);
+	for (size_t i = 0; argc == 1 && i < ARRAY_SIZE(commands); i++)
+		if (strcmp(argv[0], commands[i].word) == 0)
+			return vault_settings_read(folder, &settings, why)
+				       ?: commands[i].run(folder, &settings, why);
+	return backup_fail(why, -EINVAL, "give setup with its options, show, list or serve: see "
+					 "clusterd-vault --help");
+}
+
+int main(int argc, char **argv)
+{
+	bool has_folder = argc > 2 && strcmp(argv[1], "--config") == 0;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int first = has_folder ? 3 : 1, r;
+
+	for (int i = 1; i < argc; i++) {
+		if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
+			return fputs(usage, stdout) < 0;
+		if (strcmp(argv[i], "--version") == 0)
+			return puts("clusterd-vault " PACKAGE_VERSION) < 0;
+	}
+	r = run_command(has_folder ? argv[2] : VAULT_CONF_DIR, argc - first, argv + first, &why);
+	if (r == 0)
+		return 0;
+	fprintf(stderr, "clusterd-vault: %s\n", buf_str(&why));
+	return r == -EINVAL ? VAULT_EXIT_USAGE : 1;
+}

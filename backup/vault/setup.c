@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/vault/setup.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <libgen.h>
+#include <netdb.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "backup/peer/token.h"
+#include "backup/store.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+#define USER "clusterd-vault"
+
+struct setup {
+	struct vault_settings settings;
+	struct argv texts; /* that the settings point to */
+};
+
+static void setup_free(struct setup *setup)
+{
+	vault_settings_free(&setup->settings);
+	argv_free(&setup->texts);
+}
+
+static const char *keep_text(struct setup *setup, const char *text)
+{
+	argv_add(&setup->texts, text);
+	return setup->texts.items[setup->texts.count - 1];
+}
+
+/* ---------------------------------------------------------------- options */
+
+/* Removes the clusters that have that name or key; whether there was one. */
+static bool forget(struct vault_settings *settings, const char *word)
+{
+	size_t before = settings->n_clusters;
+
+	settings->n_clusters = 0;
+	for (size_t i = 0; i < before; i++)
+		if (strcmp(settings->clusters[i].name, word) != 0 &&
+		    strcmp(settings->clusters[i].key, word) != 0)
+			settings->clusters[settings->n_clusters++] = settings->clusters[i];
+	return settings->n_clusters < before;
+}
+
+/* This and the next two return what is wrong with the value; NULL: nothing. */
+static const char *accept_cluster(struct setup *setup, const char *value)
+{
+	_cleanup_(freep) char *name = mem_strndup(value, strcspn(value, "="));
+	struct vault_settings *settings = &setup->settings;
+	struct peer_token token;
+	int r;
+
+	if (!strchr(value, '=') || !text_valid_name(name, VAULT_NAME_MAX))
+		return "give NAME=TOKEN, as clusterctl peer token prints them in the cluster";
+	r = peer_token_read(strchr(value, '=') + 1, &token);
+	if (r < 0)
+		return r == -EBADMSG ? "a character of the token is wrong: copy it again"
+				     : "that is no token of this version: clusterctl peer token "
+				       "prints one in the cluster";
+	if (token.is_vault)
+		return "that is the token of a vault, and only clusters send backups";
+	forget(settings, token.key);
+	if (settings->n_clusters == VAULT_CLUSTERS_MAX)
+		return "a vault accepts at most 64 tokens";
+	settings->clusters[settings->n_clusters++] =
+		(struct peer_partner){ keep_text(setup, name), keep_text(setup, token.key) };
+	return NULL;
+}
+
+static const char *limit_room(struct vault_settings *settings, const char *value)
+{
+	_cleanup_(freep) char *name = mem_strndup(value, strcspn(value, "="));
+	const char *size = strchr(value, '=') ? strchr(value, '=') + 1 : "";
+	uint64_t bytes = 0;
+
+	if (strcmp(size, "all") != 0 &&
+	    (text_parse_size(size, &bytes) < 0 || bytes < VAULT_ROOM_MIN || bytes > VAULT_ROOM_MAX))
+		return "give NAME=SIZE with at least 1M, such as paris=2T, or NAME=all";
+	if (!vault_settings_find(settings, name))
+		return "no cluster has that name here: give --accept before it";
+	settings->rooms = settings->rooms ?: json_object();
+	if (bytes)
+		json_object_set_new(settings->rooms, name, json_integer((json_int_t)bytes));
+	else
+		json_object_del(settings->rooms, name);
+	return NULL;
+}
+
+static const char *take_option(struct setup *setup, const char *option, const char *value)
+{
+	struct vault_settings *settings = &setup->settings;
+	struct in6_addr ip;
+	uint64_t number;
+
+	if (strcmp(option, "--accept") == 0)
+		return accept_cluster(setup, value);
+	if (strcmp(option, "--room") == 0)
+		return limit_room(settings, value);
+	if (strcmp(option, "--forget") == 0)
+		return forget(settings, value) ? NULL : "no cluster has that name here";
+	if (strcmp(option, "--directory") == 0) {
+		if (value[0] != '/')
+			return "give an absolute path";
+		settings->directory = value;
+	} else if (strcmp(option, "--days") == 0) {
+		if (text_parse_uint(value, 1, VAULT_DAYS_MAX, &number) < 0)
+			return "give a number from 1 to 36500";
+		settings->days = (uint32_t)number;
+	} else if (strcmp(option, "--port") == 0) {
+		if (text_parse_uint(value, 1024, UINT16_MAX, &number) < 0)
+			return "give a number from 1024 to 65535";
+		settings->port = (uint16_t)number;
+	} else if (strcmp(option, "--address") == 0) {
+		if (strcmp(value, "all") != 0 && inet_pton(AF_INET, value, &ip) != 1 &&
+		    inet_pton(AF_INET6, value, &ip) != 1)
+			return "give an IP address of this machine, or all";
+		settings->address = strcmp(value, "all") ? value : NULL;
+	} else {
+		return "setup has no such option: see clusterd-vault --help";
+	}
+	return NULL;
+}
+
+static int take_options(struct setup *setup, int argc, char **argv, struct buf *why)
+{
+	for (int i = 0; i < argc; i++) {
+		_cleanup_(freep) char *option = mem_strndup(argv[i], strcspn(argv[i], "="));
+		const char *value = strchr(argv[i], '='), *flaw;
+
+		value = value ? value + 1 : argv[++i];
+		flaw = value ? take_option(setup, option, value) : "it needs a value";
+		if (flaw)
+			return backup_fail(why, -EINVAL, "%s: %s", option, flaw);
+	}
+	if (!setup->settings.directory || !setup->settings.days)
+		return backup_fail(why, -EINVAL, "the first setup needs --directory and --days");
+	return 0;
+}
+
+/* ---------------------------------------------------------------- files */
+
+static int fail_making(struct buf *why, int error, const char *path)
+{
+	return backup_fail(why, error, "%s cannot be made: %s%s", path, strerror(-error),
+			   error == -EACCES ? "; run this as root" : "");
+}
+
+/* Without the package there is no such user, and the vault runs as the one who sets it up. */
+static int hand_over(const char *path, mode_t mode)
+{
+	const struct passwd *user = geteuid() == 0 ? getpwnam(USER) : NULL;
+
+	return (user && chown(path, user->pw_uid, user->pw_gid) < 0) || chmod(path, mode) < 0
+		       ? -errno
+		       : 0;
+}
+
+static int make_key(const char *folder, struct buf *why)
+{
+	_cleanup_(freep) char *path = vault_key_path(folder);
+	uint8_t secret[PEER_SECRET_SIZE];
+	int r = 0;
+
+	if (mkdir(folder, 0755) < 0 && errno != EEXIST)
+		return fail_making(why, -errno, folder);
+	arc4random_buf(secret, sizeof(secret));
+	if (access(path, F_OK) < 0 && errno == ENOENT)
+		r = backup_file_write(path, secret, sizeof(secret));
+	explicit_bzero(secret, sizeof(secret));
+	if (r == 0)
+		r = hand_over(path, 0400);
+	return r < 0 ? fail_making(why, r, path) : 0;
+}
+
+/* A directory with other files would change its owner, so it must be empty or a store. */
+static int make_store(const char *directory, struct buf *why)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, directory);
+	_cleanup_(argv_free) struct argv names = { 0 };
+	int r = mkdir(directory, 0700) < 0 && errno != EEXIST ? -errno : 0;
+
+	if (r == 0)
+		r = backup_directory_list(directory, &names);
+	if (r == 0 && access(mark, F_OK) < 0) {
+		if (names.count > 1 || (names.count && strcmp(names.items[0], "lost+found") != 0))
+			return backup_fail(why, -ENOTEMPTY,
+					   "%s has other files: give a new or empty directory",
+					   directory);
+		r = backup_file_write(mark, "", 0);
+	}
+	if (r == 0)
+		r = hand_over(directory, 0700);
+	return r < 0 ? fail_making(why, r, directory) : 0;
+}
+
+/* The unit hides these, or has them read-only. The directory itself may not be there yet. */
+static int check_reach(const char *directory, struct buf *why)
+{
+	static const char *const barred[] = {
+		"/boot/", "/dev/", "/efi/", "/etc/", "/home/", "/root/", "/run/user/", "/tmp/",
+		"/usr/", "/var/tmp/"
+	};
+	_cleanup_(freep) char *copy = mem_strdup(directory), *real = realpath(directory, NULL);
+	_cleanup_(freep) char *path = NULL;
+
+	real = real ?: realpath(dirname(copy), NULL);
+	path = mem_printf("%s/", real ?: directory);
+	for (size_t i = 0; i < ARRAY_SIZE(barred); i++)
+		if (strncmp(path, barred[i], strlen(barred[i])) == 0)
+			return backup_fail(why, -EINVAL,
+					   "--directory: the service cannot write below %s: give "
+					   "another one, such as /srv/vault", barred[i]);
+	return 0;
+}
+
+int vault_setup(const char *folder, int argc, char **argv, struct buf *why)
+{
+	_cleanup_(setup_free) struct setup setup = { .settings.port = PEER_PORT_DEFAULT };
+	int r = vault_settings_read(folder, &setup.settings, why);
+	const char *before = setup.settings.directory;
+
+	if (r < 0 && r != -ENOENT)
+		return r;
+	buf_reset(why);
+	umask(022);
+	r = take_options(&setup, argc, argv, why);
+	/* Only the settings in the usual place are those of the unit. */
+	if (r == 0 && setup.settings.directory != before && strcmp(folder, VAULT_CONF_DIR) == 0)
+		r = check_reach(setup.settings.directory, why);
+	/* The old directory gets no mark unasked: its disk may just not be mounted. */
+	if (r == 0 && setup.settings.directory != before)
+		r = make_store(setup.settings.directory, why);
+	if (r == 0)
+		r = make_key(folder, why);
+	if (r == 0)
+		r = vault_settings_write(folder, &setup.settings, why);
+	if (r < 0)
+		return r;
+	printf("Start it with these settings:\n\n"
+	       "    systemctl enable clusterd-vault && systemctl restart clusterd-vault\n\n");
+	return vault_show(folder, &setup.settings, why);
+}
+
+/* ---------------------------------------------------------------- showing */
+
+static void list_addresses(struct buf *out)
+{
+	struct ifaddrs *all = NULL;
+
+	if (getifaddrs(&all) < 0)
+		return;
+	for (const struct ifaddrs *at = all; at; at = at->ifa_next) {
+		char host[NI_MAXHOST];
+
+		if (at->ifa_addr &&
+		    getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), host, sizeof(host), NULL,
+				0, NI_NUMERICHOST) == 0 &&
+		    text_valid_address(host) && !text_address_flaw(host))
+			buf_printf(out, "%s%s", out->len ? "," : "", host);
+	}
+	freeifaddrs(all);
+}
+
+int vault_show(const char *folder, const struct vault_settings *settings, struct buf *why)
+{
+	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
+	_cleanup_(freep) char *key_path = vault_key_path(folder);
+	_cleanup_(buf_free) struct buf addresses = { 0 };
+	struct peer_token token = { settings->port, true };
+	int r = peer_identity_load(key_path, &identity, why);
+	char text[PEER_TOKEN_TEXT_SIZE];
+	struct utsname host = { 0 };
+
+	if (r < 0)
+		return r;
+	memcpy(token.key, identity.key, sizeof(token.key));
+	peer_token_write(&token, text);
+	if (settings->address)
+		buf_append_str(&addresses, settings->address);
+	else
+		list_addresses(&addresses);
+	uname(&host);
+	host.nodename[strcspn(host.nodename, ".")] = '\0';
+	printf("directory  %s\ndays       %u\nport       %u\n", settings->directory, settings->days,
+	       settings->port);
+	for (size_t i = 0; i < settings->n_clusters; i++) {
+		uint64_t room = vault_settings_room(settings, settings->clusters[i].name);
+		char size[TEXT_QUANTITY_SIZE];
+
+		printf("accepts    %s (key %.16s), room: %s\n", settings->clusters[i].name,
+		       settings->clusters[i].key,
+		       room ? text_format_bytes(size, room) : "no limit");
+	}
+	if (!settings->n_clusters)
+		printf("accepts    no cluster yet: clusterd-vault setup --accept NAME=TOKEN\n");
+	printf("\nType this in each of these clusters:\n\n"
+	       "    clusterctl peer add %s %s --token %s\n",
+	       text_valid_name(host.nodename, VAULT_NAME_MAX) ? host.nodename : "vault",
+	       addresses.len ? buf_str(&addresses) : "ADDRESS", text);
+	return 0;
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of the commands that ask the planner: headroom, balance, plan, why and others. */
+#include "clusterctl/cmdtable/pages.h"
+#include "clusterctl/plan/query.h"
+
+#define OF_SNAPSHOT                                                                                \
+	{                                                                                          \
+		"snapshot", "FILE", "plan for the cluster in this file (plan export)", CLI_FILE    \
+	}
+
+#define PLAN_OR_NOW                                                                                \
+	{ "plan", NULL, "only show what would be done (the default)" },                            \
+	{                                                                                          \
+		"now", NULL, "do it: move the VMs live"                                            \
+	}
+
+static const struct cli_command commands[] = {
+	{
+		.words = "headroom",
+		.role = ROLE_READER,
+		.options = { OF_SNAPSHOT },
+		.run = cmd_headroom,
+		.brief = "check whether any node may fail",
+		.help = "Shows for each node where its VMs would start if it failed now. The exit "
+			"is 1 if there is no room for one of them. To check the failure of any two "
+			"nodes at once, use plan admission 2.",
+		.example = "  clusterctl headroom",
+	},
+	{
+		.words = "balance",
+		.role = ROLE_OPERATOR,
+		.plan_role = ROLE_READER,
+		.options = { PLAN_OR_NOW },
+		.flags = CLI_CHANGES,
+		.run = cmd_balance,
+		.brief = "spread the VMs evenly over the nodes",
+		.help = "Shows which VMs should move so that no node is overloaded and all are "
+			"about equally full, by memory and by recent load; --now moves them. The "
+			"setting balance.mode says what the cluster does by itself about a node "
+			"that stays too busy.",
+		.example = "  clusterctl balance\n"
+			   "  clusterctl balance --now",
+	},
+	{
+		.words = "consolidate",
+		.role = ROLE_OPERATOR,
+		.plan_role = ROLE_READER,
+		.options = { PLAN_OR_NOW },
+		.flags = CLI_CHANGES,
+		.run = cmd_consolidate,
+		.brief = "find nodes that can be switched off",
+		.help = "Shows how to empty as many nodes as possible while any one of the others "
+			"may still fail; --now moves the VMs. Use node drain to keep a node empty.",
+		.example = "  clusterctl consolidate",
+	},
+	{
+		.words = "plan",
+		.role = ROLE_READER,
+		.args = { { "WHAT", CLI_TEXT, CLI_OPTIONAL, plan_query_words },
+			  { "OF", CLI_TEXT, CLI_OPTIONAL } },
+		.options = { OF_SNAPSHOT },
+		.run = cmd_plan,
+		.brief = "show where VMs would go in a given case",
+		.help = "Shows where VMs would go, and changes nothing. WHAT is restart "
+			"[NODE,...], the failure of these nodes; place, VMs that are on no node; "
+			"drain NODE,...; balance; admission [N], the failure of any N nodes; or "
+			"consolidate [N]. The exit is 1 if a VM has no place.",
+		.example = "  clusterctl plan restart n1,n2\n"
+			   "  clusterctl plan --snapshot cluster.json admission 2",
+	},
+	{
+		.words = "plan export",
+		.role = ROLE_READER,
+		.run = cmd_snapshot,
+		.brief = "write the cluster to a file, to plan elsewhere",
+		.help = "Writes nodes, VMs and rules as a JSON document to stdout. With --snapshot "
+			"FILE the planning commands use it without a cluster. It has names and "
+			"sizes, but no secrets and no definitions.",
+		.example = "  clusterctl plan export > cluster.json",
+	},
+	{
+		.words = "why vm",
+		.role = ROLE_READER,
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.options = { OF_SNAPSHOT },
+		.run = cmd_why_vm,
+		.brief = "show why a VM would go to which node",
+		.help = "Shows how the planner judges each node for a VM now, and which one it "
+			"would choose. The VM stays where it is.",
+		.example = "  clusterctl why vm web1",
+	},
+	{
+		.words = "why-not",
+		.role = ROLE_READER,
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_ONE } },
+		.options = { OF_SNAPSHOT },
+		.run = cmd_why_not,
+		.brief = "show why a VM cannot run on a node",
+		.help = "Shows what keeps a VM from a node, or that it can go there.",
+		.example = "  clusterctl why-not web1 n2",
+	},
+	{
+		.words = "what-if node-fails",
+		.role = ROLE_READER,
+		.args = { { "NODE", CLI_NODE, CLI_ONE } },
+		.options = { OF_SNAPSHOT },
+		.flags = CLI_OLD,
+		.run = cmd_what_if,
+		.brief = "the earlier name of plan restart",
+		.help = "The same as clusterctl plan restart NODE.",
+		.example = "  clusterctl what-if node-fails n1,n2",
+	},
+	{
+		.words = "snapshot",
+		.role = ROLE_READER,
+		.flags = CLI_OLD,
+		.run = cmd_snapshot,
+		.brief = "the earlier name of plan export",
+		.help = "The same as clusterctl plan export. For snapshots of VMs see clusterctl "
+			"vm snapshot.",
+		.example = "  clusterctl snapshot > cluster.json",
+	},
+};
+
+const struct cli_page page_plan = {
+	.name = "plan",
+	.title = "Capacity and placement",
+	.brief = "see where VMs fit, and spread them over the nodes",
+	.commands = commands,
+	.commands_n = ARRAY_SIZE(commands),
+};

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/import/image_names.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/file.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/vm/image_info.h"
+
+/* Offsets and values of QEMU's docs/interop/qcow2. */
+enum {
+	AT_VERSION = 4, AT_BACKING = 8, AT_BACKING_LEN = 16, AT_HEADER_LEN = 100,
+	HEADER_V2 = 72, HEADER_V3 = 104, NAME_MAX_BYTES = 1023,
+	HEAD_BYTES = 0x8200,	/* libvirt reads so much */
+	EXTENSION_DATA_FILE = 0x44415441,
+};
+#define EXTENSION_BACKING_FORMAT 0xe2792acaU
+
+struct head {
+	uint8_t data[HEAD_BYTES];
+	size_t size;
+};
+
+void image_names_free(struct image_names *names)
+{
+	free(names->backing);
+	free(names->backing_format);
+	argv_free(&names->data);
+	*names = (struct image_names){ 0 };
+}
+
+/* Some devices act when they are opened. */
+static int head_read(const char *path, struct head *ret)
+{
+	_cleanup_(backup_closep) int fd = -1;
+	struct stat st;
+	ssize_t n;
+
+	if (stat(path, &st) < 0)
+		return -errno;
+	if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode))
+		return -EMEDIUMTYPE;
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	n = fd < 0 ? -1 : pread(fd, ret->data, sizeof(ret->data), 0);
+	if (n < 0)
+		return -errno;
+	ret->size = (size_t)n;
+	return 0;
+}
+
+static bool head_is_qcow2(const struct head *head)
+{
+	return head->size >= HEADER_V3 && memcmp(head->data, "QFI\xfb\0\0\0", 7) == 0 &&
+	       (head->data[7] == 2 || head->data[7] == 3);
+}
+
+static uint32_t head_number(const struct head *head, uint64_t at)
+{
+	uint32_t number;
+
+	memcpy(&number, head->data + at, sizeof(number));
+	return be32toh(number);
+}
+
+static bool head_text(const struct head *head, uint64_t at, uint64_t len, char **into)
+{
+	if (*into || !len || len > NAME_MAX_BYTES || at + len > head->size)
+		return false;
+	for (uint64_t i = at; i < at + len; i++)
+		if (head->data[i] < ' ' || head->data[i] == 0x7f)
+			return false;
+	*into = mem_strndup((const char *)head->data + at, len);
+	return true;
+}
+
+/* QEMU pads each extension to 8 bytes. libvirt pads none, and stops where that leads nowhere. */
+static bool head_extensions(const struct head *head, uint64_t end, uint64_t padding, char **format,
+			    char **data)
+{
+	uint64_t at = head_number(head, AT_VERSION) == 2 ? HEADER_V2
+							 : head_number(head, AT_HEADER_LEN);
+
+	while (at + 8 <= end) {
+		const uint64_t type = head_number(head, at), len = head_number(head, at + 4);
+
+		if (!type)
+			return true;
+		if ((type == EXTENSION_BACKING_FORMAT && !head_text(head, at + 8, len, format)) ||
+		    (type == EXTENSION_DATA_FILE && !head_text(head, at + 8, len, data)))
+			return false;
+		at += 8 + (len + padding - 1) / padding * padding;
+	}
+	return padding == 1 || (at == end && end < head->size);
+}
+
+static bool head_names(const struct head *head, char **backing, char **format, char **data)
+{
+	const uint64_t name = head_number(head, AT_BACKING + 4), end = name ?: head->size;
+	_cleanup_(freep) char *libvirts_format = NULL, *libvirts_data = NULL;
+
+	return !head_number(head, AT_BACKING) && end <= head->size &&
+	       (!name || head_text(head, name, head_number(head, AT_BACKING_LEN), backing)) &&
+	       head_extensions(head, end, 8, format, data) &&
+	       head_extensions(head, end, 1, &libvirts_format, &libvirts_data) &&
+	       strcmp(libvirts_format ?: "", *format ?: "") == 0 &&
+	       (!libvirts_data || strcmp(libvirts_data, *data ?: "") == 0);
+}
+
+static int take_backing(const char *image, const char *name, struct image_names *names,
+			struct buf *why)
+{
+	_cleanup_(freep) struct head *head = mem_new(struct head);
+
+	if (name[strcspn(name, ":/")] == ':')
+		return backup_fail(why, -EINVAL, "its backing file is no plain path, but %.200s",
+				   name);
+	names->backing = *name == '/' ? mem_strdup(name)
+				      : mem_printf("%.*s/%s", (int)(strrchr(image, '/') - image),
+						   image, name);
+	if (names->backing_format)
+		return 0;
+	if (head_read(names->backing, head) < 0 || !head_is_qcow2(head))
+		return backup_fail(why, -EINVAL, "it does not state the format of its backing file "
+				   "%.200s, which qemu-img rebase -u -F sets", name);
+	names->backing_format = mem_strdup("qcow2");
+	return 0;
+}
+
+static int names_of_qcow2(const char *path, const struct head *head, struct image_names *names,
+			  struct buf *why)
+{
+	_cleanup_(freep) char *backing = NULL, *data = NULL;
+
+	if (!head_is_qcow2(head) || !head_names(head, &backing, &names->backing_format, &data))
+		return backup_fail(why, -EINVAL, "it has no regular qcow2 header");
+	/* QEMU starts a relative name at /, and libvirt 11 at the image. */
+	if (data && *data != '/')
+		return backup_fail(why, -EINVAL, "its data file %.200s has no absolute path, which "
+				   "qemu-img amend sets", data);
+	if (data)
+		argv_add(&names->data, data);
+	return backing ? take_backing(path, backing, names, why) : 0;
+}
+
+/* qemu-img looks for extents beside the real file, and QEMU beside a link to it. */
+static int names_of_other(const char *path, const char *format, const struct head *head,
+			  struct image_names *names, struct buf *why)
+{
+	static const char parent[] = "parentFileNameHint";
+	_cleanup_(image_free) struct image image = { 0 };
+	struct stat st;
+
+	if (lstat(path, &st) < 0 || !S_ISREG(st.st_mode))
+		return backup_fail(why, -EINVAL, "a %s image must be a plain file", format);
+	if (image_read(path, format, &image, why) < 0)
+		return -EINVAL;
+	if (image.backing || memmem(head->data, head->size, parent, strlen(parent)))
+		return backup_fail(why, -EINVAL, "it is a %s image with a backing file, which "
+				   "qemu-img convert merges into it", format);
+	for (size_t i = 0; i < image.parts_n; i++)
+		argv_add(&names->data, image.parts[i]);
+	return 0;
+}
+
+static bool format_is_among(const char *format, const char *formats)
+{
+	_cleanup_(freep) char *word = mem_printf(" %s ", format);
+
+	return !strchr(format, ' ') && strstr(formats, word);
+}
+
+int image_names_read(const char *path, const char *format, struct image_names *ret, struct buf *why)
+{
+	_cleanup_(image_names_free) struct image_names names = { 0 };
+	_cleanup_(freep) struct head *head = mem_new(struct head);
+	int r = 0;
+
+	if (!format_is_among(format, " raw iso luks vpc vhdx vdi parallels ")) {
+		if (!format_is_among(format, " qcow2 qcow qed vmdk "))
+			return backup_fail(why, -EINVAL, "the format '%.40s' cannot be checked",
+					   format);
+		r = head_read(path, head);
+		if (r < 0)
+			return backup_fail(why, -EINVAL, "it cannot be read: %s", strerror(-r));
+		r = strcmp(format, "qcow2") == 0 ? names_of_qcow2(path, head, &names, why)
+						 : names_of_other(path, format, head, &names, why);
+	}
+	if (r < 0)
+		return r;
+	*ret = names;
+	names = (struct image_names){ 0 };
+	return 0;
+}

@@ -1,0 +1,399 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/import/new_vm.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/arguments.h"
+#include "clusterctl/import/import.h"
+#include "clusterctl/import/windows.h"
+#include "clusterctl/vm/definition.h"
+#include "clusterctl/vm/found/present_disk.h"
+#include "clusterctl/vm/identity.h"
+#include "clusterctl/vm/new_disk.h"
+#include "domain/definition.h"
+#include "domain/device/nic.h"
+#include "domain/edit.h"
+#include "domain/import.h"
+#include "domain/template.h"
+#include "process/clock.h"
+#include "wire/limits.h"
+
+enum { MEMORY_MIB = 4096, CPUS = 2, CPUS_MAX = 4096 };
+
+struct new_vm {
+	struct import import; /* what the cluster has, and the definition */
+	struct new_disks disks;
+	char *name;
+	bool lacks_virtio; /* the guest has no drivers for that */
+};
+
+/* ---- what is asked for ---- */
+
+/* Options that a definition states itself. */
+static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware", "nvram", "bus" };
+
+static const char *machine_option(const struct cli_call *call)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(of_machine); i++)
+		if (cli_has(call, of_machine[i]))
+			return of_machine[i];
+	return NULL;
+}
+
+bool new_vm_is_asked(const struct cli_call *call)
+{
+	return cli_has(call, "disk") || cli_has(call, "nic") ||
+	       cli_has(call, "cloud-init") || machine_option(call);
+}
+
+bool new_vm_is_whole(const struct cli_call *call)
+{
+	const char *word = cli_word(call, 0);
+	size_t len = strlen(word);
+	struct stat st;
+
+	if (!new_vm_is_asked(call) || strcmp(word, "-") == 0 ||
+	    (len > 4 && strcmp(word + len - 4, ".xml") == 0))
+		return false;
+	return machine_option(call) || stat(word, &st) < 0 || !S_ISREG(st.st_mode);
+}
+
+static bool new_vm_read_size(const struct cli_call *call, struct vm_template *spec,
+			     struct ctl_error *ret_error)
+{
+	const char *memory = cli_value(call, "memory"), *cpus = cli_value(call, "cpus");
+	uint64_t n = CPUS;
+
+	spec->memory_mib = MEMORY_MIB;
+	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib))
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--memory is a size like 4G or 512M, not '%s'", memory);
+	else if (cpus && text_parse_uint(cpus, 1, CPUS_MAX, &n) < 0)
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--cpus is a number from 1 on, not '%s'", cpus);
+	else {
+		spec->vcpus = (uint32_t)n;
+		return true;
+	}
+	return false;
+}
+
+static bool new_vm_read_disks(struct new_vm *new_vm, struct ctl_error *ret_error)
+{
+	const struct cli_call *call = new_vm->import.call;
+
+	for (size_t i = 0; i < call->given_n; i++)
+		if (strcmp(call->given[i].option->name, "disk") == 0 &&
+		    !new_disks_read(&new_vm->disks, new_vm->import.volumes,
+				    call->given[i].value, ret_error))
+			return false;
+	return new_disks_choose_directories(&new_vm->disks, new_vm->import.ctl, ret_error);
+}
+
+/* ---- a machine ---- */
+
+/* A VM has to start on any node, so all must have the firmware. */
+static bool have_uefi(const struct import *import)
+{
+	bool any = false;
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach (import->nodes, i, node) {
+		const json_t *facts = json_object_get(node, "facts");
+
+		if (field_true(node, "witness") || !*field_text(facts, "machines"))
+			continue;
+		if (!field_true(facts, "uefi"))
+			return false;
+		any = true;
+	}
+	return any;
+}
+
+/* Where the variables of UEFI will be, for the caller to free; *ret NULL: it boots by BIOS. */
+static bool choose_firmware(const struct new_vm *new_vm, char **ret,
+			    struct ctl_error *ret_error)
+{
+	bool able = have_uefi(&new_vm->import), has_disk = new_vm->disks.n > 0;
+	const char *wanted, *kept = cli_value(new_vm->import.call, "nvram");
+
+	*ret = NULL;
+	if (!import_word(&new_vm->import, "firmware", "uefi", "bios", &wanted, ret_error))
+		return false;
+	if (kept && !present_nvram_check(new_vm->import.volumes, kept, wanted, ret_error))
+		return false;
+	if (!wanted && (kept || windows_is_asked(new_vm->import.call)))
+		wanted = "uefi";
+	if (wanted && strcmp(wanted, "uefi") == 0 && !(able && has_disk)) {
+		*ret_error = ctl_error_make(
+			EXIT_FAILED, "invalid",
+			able ? "UEFI keeps its variables beside a disk on a volume: give it one "
+			       "with --disk"
+			     : "not every node has UEFI firmware for guests: install it there (apt "
+			       "install ovmf, and restart libvirtd), or take --firmware bios");
+		return false;
+	}
+	if (kept)
+		*ret = mem_strdup(kept);
+	else if (able && has_disk && (!wanted || strcmp(wanted, "uefi") == 0))
+		*ret = new_disks_free_place(&new_vm->disks, new_vm->import.volumes, "nvram",
+					    "raw");
+	if (able && has_disk && !*ret && wanted && strcmp(wanted, "uefi") == 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "UEFI keeps its variables in a file, and no volume has "
+					    "files: add one that does (dir:, nfs: or a LUN with "
+					    "GFS2), or take --firmware bios");
+		return false;
+	}
+	if (able && has_disk && !*ret && !wanted)
+		ctl_say("It boots by BIOS: UEFI keeps its variables in a file, and no volume has "
+			"files");
+	else if (!able && !wanted && has_disk)
+		ctl_say("It boots by BIOS: not every node has UEFI firmware (apt install ovmf)");
+	return true;
+}
+
+static bool find_cdrom(const struct new_vm *new_vm, char **ret, struct ctl_error *ret_error)
+{
+	const char *word = cli_value(new_vm->import.call, "cdrom");
+
+	*ret = NULL;
+	if (!word)
+		return true;
+	*ret = new_disk_resolve(new_vm->import.volumes, word, ret_error);
+	if (!*ret || access(*ret, R_OK) == 0)
+		return *ret != NULL;
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", *ret, strerror(errno));
+	return false;
+}
+
+static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
+{
+	struct vm_template spec = { .name = new_vm->name, .kvm = import_has_kvm(&new_vm->import) };
+	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL, *drivers = NULL;
+	struct buf xml = { 0 };
+	const char *bus;
+
+	if (!import_word(&new_vm->import, "bus", "sata", "virtio", &bus, ret_error) ||
+	    !new_vm_read_size(new_vm->import.call, &spec, ret_error) ||
+	    !find_cdrom(new_vm, &cdrom, ret_error) ||
+	    !choose_firmware(new_vm, &nvram, ret_error))
+		return NULL;
+	arguments_warn_vcpus(new_vm->import.nodes, spec.vcpus);
+	spec.nvram = nvram;
+	spec.cdrom = cdrom;
+	spec.virtio = !bus || strcmp(bus, "virtio") == 0;
+	if (windows_is_asked(new_vm->import.call) &&
+	    !windows_suit(&new_vm->import, &spec, &drivers, ret_error))
+		return NULL;
+	new_vm->lacks_virtio = !spec.virtio;
+	template_write(&spec, &xml);
+	return buf_steal_str(&xml);
+}
+
+/* ---- what is added to it ---- */
+
+static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
+{
+	char target[HARDWARE_TARGET_SIZE] = "vda";
+
+	if (new_vm->lacks_virtio)
+		target[0] = 's';
+	for (size_t i = 0; i < new_vm->disks.n; i++) {
+		const struct new_disk *made = &new_vm->disks.disks[i];
+		struct edit_disk disk = { .format = made->format, .target = target };
+
+		while (domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__DISK, target, NULL) &&
+		       domain_edit_next_target(target))
+			;
+		new_disks_place(&new_vm->disks, i, target);
+		disk.path = made->path;
+		disk.bus = new_vm->lacks_virtio ? "sata" : NULL;
+		disk.is_device = made->is_device;
+		if (!made->is_there)
+			disk.room = made->discards ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
+		domain_edit_add_disk(hardware, &disk);
+	}
+}
+
+/* "bridge=br0,vlan=10"; splits the word in place. */
+static bool read_nic(char *word, struct nic_settings *ret, char ret_why[DOMAIN_WHY_SIZE])
+{
+	*ret_why = '\0';
+	while (word) {
+		char *value = strsep(&word, ",");
+		const char *key = strsep(&value, "=");
+
+		if (!value || !*value ||
+		    nic_settings_take(ret, key, value, ret_why, DOMAIN_WHY_SIZE) < 0)
+			return false;
+	}
+	return ret->kind;
+}
+
+/* Settings name their card by its address, so it cannot wait for the daemon to give it one. */
+static void make_mac(const struct import *import, const struct hardware *hardware,
+		     char ret[DOMAIN_MAC_SIZE])
+{
+	uint64_t position = clock_wall_ms() << 16;
+
+	do
+		domain_mac(import->xml, position++, ret);
+	while (identity_of_mac(import->vms, ret) ||
+	       domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__NIC, ret, NULL));
+}
+
+static bool add_nic(struct import *import, struct hardware *hardware, const char *word,
+		    const char *model, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *copy = mem_strdup(word);
+	char why[DOMAIN_WHY_SIZE], mac[DOMAIN_MAC_SIZE];
+	struct nic_settings settings = { 0 };
+	bool has_more = strchr(word, ',');
+
+	if (!read_nic(copy, &settings, why)) {
+		*ret_error =
+			ctl_error_make(EXIT_USAGE, "invalid",
+				       "--nic is like bridge=br0 or network=default, not '%s'%s%s",
+				       word, has_more && *why ? ": " : "", has_more ? why : "");
+		return false;
+	}
+	if (strcmp(settings.kind, "bridge") == 0 &&
+	    !import_check_bridge(import, settings.source, ret_error))
+		return false;
+	if (has_more && !import_ask_vms(import, ret_error))
+		return false;
+	if (has_more)
+		make_mac(import, hardware, mac);
+	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, model,
+							  has_more ? mac : NULL });
+	if (has_more)
+		domain_nic_change(hardware, mac, &settings, why, sizeof(why));
+	return true;
+}
+
+static bool add_hardware(struct new_vm *new_vm, struct ctl_error *ret_error)
+{
+	struct import *import = &new_vm->import;
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	const struct cli_call *call = import->call;
+	char why[DOMAIN_WHY_SIZE];
+	struct buf xml = { 0 };
+
+	if (domain_edit_read(import->xml, strlen(import->xml), &hardware, why, sizeof(why)) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
+		return false;
+	}
+	add_disks(new_vm, hardware);
+	for (size_t i = 0; i < call->given_n; i++)
+		if (strcmp(call->given[i].option->name, "nic") == 0 &&
+		    !add_nic(import, hardware, call->given[i].value,
+			     new_vm->lacks_virtio ? "e1000e" : "virtio", ret_error))
+			return false;
+	domain_edit_write(hardware, &xml);
+	free(import->xml);
+	import->xml = buf_steal_str(&xml);
+	return true;
+}
+
+/* ---- the whole ---- */
+
+static bool new_vm_read_name(struct new_vm *new_vm, const char *xml,
+			     struct ctl_error *ret_error)
+{
+	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (xml && domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
+		return false;
+	}
+	new_vm->name =
+		mem_strdup(xml ? domain_import_name(foreign) : cli_word(new_vm->import.call, 0));
+	new_vm->import.name = new_vm->disks.vm = new_vm->name;
+	if (text_valid_name(new_vm->name, WIRE_NAME_MAX))
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "the name '%s' is not good here: use 1 to %d letters, digits, "
+				    "'.', '_' and '-', a letter or digit first",
+				    new_vm->name, WIRE_NAME_MAX);
+	return false;
+}
+
+/* All is looked at before anything is made. */
+static bool new_vm_prepare(struct new_vm *new_vm, const char *xml,
+			   struct ctl_error *ret_error)
+{
+	struct import *import = &new_vm->import;
+
+	if (!new_vm_read_name(new_vm, xml, ret_error) ||
+	    !new_vm_read_disks(new_vm, ret_error))
+		return false;
+	import->done = "added";
+	import->xml = xml ? mem_strdup(xml) : make_machine(new_vm, ret_error);
+	return import->xml && add_hardware(new_vm, ret_error) &&
+	       import_attach_seed(import, ret_error) &&
+	       import_check_definition(import, ret_error) && import_check_name(import, ret_error);
+}
+
+static int new_vm_submit(struct new_vm *new_vm)
+{
+	struct import *import = &new_vm->import;
+	const char *made = new_vm->disks.n ? new_vm->disks.disks[0].path : import->seed.path;
+	bool added;
+	int exit = definition_add(import->ctl, import->call, import->xml, &added);
+
+	if (added || !made || cli_has(import->call, "plan"))
+		return exit;
+	if (exit == EXIT_UNKNOWN) {
+		ctl_say("%s and what else was made for it stays, for the cluster may have it",
+			made);
+		return exit;
+	}
+	if (import->seed.path)
+		unlink(import->seed.path);
+	new_disks_undo(&new_vm->disks);
+	return exit;
+}
+
+static bool new_vm_make_files(struct new_vm *new_vm, struct ctl_error *ret_error)
+{
+	if (!new_disks_make(&new_vm->disks, new_vm->import.ctl, ret_error))
+		return false;
+	if (!new_vm->import.seed.path || import_copy_all(&new_vm->import, ret_error))
+		return true;
+	new_disks_undo(&new_vm->disks);
+	return false;
+}
+
+int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
+{
+	struct new_vm new_vm = { 0 };
+	const char *option = xml ? machine_option(call) : NULL;
+	struct ctl_error error = { 0 };
+	int exit;
+
+	if (option) {
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--%s is not for this: the definition says it", option);
+		return ctl_fail(ctl, &error);
+	}
+	if (definition_check_settings(call, &error) &&
+	    import_begin(&new_vm.import, ctl, call, &error) &&
+	    new_vm_prepare(&new_vm, xml, &error) &&
+	    (cli_has(call, "plan") || new_vm_make_files(&new_vm, &error)))
+		exit = new_vm_submit(&new_vm);
+	else
+		exit = ctl_fail(ctl, &error);
+	new_disks_free(&new_vm.disks);
+	import_end(&new_vm.import);
+	free(new_vm.name);
+	return exit;
+}

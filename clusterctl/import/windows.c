@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/import/windows.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "base/mem.h"
+#include "clusterctl/cli/subprocess.h"
+
+#define DRIVERS "virtio-win.iso"
+
+bool windows_is_asked(const struct cli_call *call)
+{
+	return cli_has(call, "os") && strcmp(cli_value(call, "os"), "windows") == 0;
+}
+
+static char *drivers_in(const char *directory, size_t len)
+{
+	_cleanup_(freep) char *path = mem_printf("%.*s/" DRIVERS, (int)len, directory);
+
+	return access(path, R_OK) == 0 ? steal_ptr(path) : NULL;
+}
+
+/* Only where every node finds them: beside the image to install from, or on a volume. */
+static char *find_drivers(const struct import *import, const char *cdrom)
+{
+	const char *slash = cdrom ? strrchr(cdrom, '/') : NULL;
+	char *path = slash ? drivers_in(cdrom, (size_t)(slash - cdrom)) : NULL;
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach (import->volumes, i, volume)
+		if (!path && !field_true(volume, "for_backups"))
+			path = drivers_in(field_text(volume, "target"),
+					  strlen(field_text(volume, "target")));
+	return path;
+}
+
+bool windows_suit(const struct import *import, struct vm_template *spec, char **ret_drivers,
+		  struct ctl_error *ret_error)
+{
+	if (spec->nvram && !subprocess_is_there("swtpm")) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "Windows gets a TPM, and the program that plays one is "
+					    "not here: apt install swtpm swtpm-tools on every "
+					    "node");
+		return false;
+	}
+	spec->windows = spec->genid = true;
+	spec->secure = spec->nvram;
+	spec->cores = spec->vcpus;
+	spec->drivers = *ret_drivers = find_drivers(import, spec->cdrom);
+	if (!spec->secure)
+		ctl_say("With BIOS it has neither Secure Boot nor a TPM, which Windows 11 needs");
+	if (cli_has(import->call, "bus"))
+		return true;
+	spec->virtio = spec->drivers;
+	if (spec->drivers)
+		ctl_say("Setup finds its disks after Load driver, from the drive with %s",
+			spec->drivers);
+	else
+		ctl_say("It gets SATA and e1000e, for no volume has " DRIVERS " with the drivers "
+			"for faster devices");
+	return true;
+}

@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Network cards that operators give to a VM, change, or take from it. */
+#include "clusterd/control/command/hardware.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "clusterd/core/vm/identity.h"
+#include "domain/device/nic.h"
+#include "messages/cluster.h"
+#include "messages/vm.h"
+
+#define NIC WIRE__DOM_CHANGE__KIND__NIC
+
+/* ---------------------------------------------------------------- addresses */
+
+static bool is_mac(const char *text)
+{
+	static const char form[] = "xx:xx:xx:xx:xx:xx";
+
+	for (size_t i = 0; i < sizeof(form) - 1; i++)
+		if (form[i] == 'x' ? !text[i] || !strchr("0123456789abcdefABCDEF", text[i])
+				   : text[i] != ':')
+			return false;
+	return !text[sizeof(form) - 1];
+}
+
+/* Two cards with one address disturb each other. */
+static int check_mac(const struct hardware_change *changing, const char *mac)
+{
+	struct command_builder *builder = changing->builder;
+	const Wire__Vm *other = identity_mac_owner(builder->source->state, mac, changing->vm->id);
+
+	if (!is_mac(mac))
+		return REFUSE(builder, "invalid", MSG_VM_MAC_INVALID, mac);
+	if (identity_has_mac(changing->vm->essence, mac))
+		other = changing->vm;
+	if (other)
+		return REFUSE(builder, "exists", MSG_VM_MAC_TAKEN, mac, other->name);
+	/* The guest may have one that the definition has no more. */
+	if (hardware_change_is_live(changing) && identity_has_mac(changing->runs, mac))
+		return REFUSE(builder, "exists", MSG_VM_RUNS_WITH_MAC, changing->vm->name, mac);
+	return 0;
+}
+
+static void choose_mac(const struct hardware_change *changing, char ret[DOMAIN_MAC_SIZE])
+{
+	uint64_t position = 0;
+
+	do
+		domain_mac(changing->vm->uuid, position++, ret);
+	while (identity_mac_owner(changing->builder->source->state, ret, 0));
+}
+
+/* ---------------------------------------------------------------- settings */
+
+static int take_nic_settings(struct command_builder *builder, struct nic_settings *ret)
+{
+	char why[DOMAIN_WHY_SIZE];
+
+	*ret = (struct nic_settings){ 0 };
+	for (const char *const *key = nic_keys; *key; key++) {
+		const char *value = command_text(builder, *key);
+
+		if (!value && command_given(builder, *key))
+			return REFUSE(builder, "bad-request", MSG_REQUEST_NO_TEXT, *key);
+		if (value && nic_settings_take(ret, *key, value, why, sizeof(why)) < 0)
+			return REFUSE(builder, "invalid", "%s", why);
+	}
+	return 0;
+}
+
+static int nic_change_definition(struct hardware_change *changing, const char *mac,
+				 const struct nic_settings *wanted)
+{
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_nic_change(changing->hardware, mac, wanted, why, sizeof(why)) < 0)
+		return REFUSE(changing->builder, "invalid", "%s", why);
+	return 0;
+}
+
+/* The link is always among them: an agent that died may have left it down. */
+static void nic_order_settings(Wire__DomChange *how, const struct nic_settings *wanted)
+{
+	char text[NIC_RATE_SIZE];
+
+	hardware_order_setting(how, "link", wanted->link == NIC_LINK_DOWN ? "down" : "up");
+	if (wanted->kind)
+		hardware_order_setting(how, wanted->kind, wanted->source);
+	if (wanted->has_rate)
+		hardware_order_setting(how, "rate", nic_rate_text(text, wanted->rate_kbit));
+	snprintf(text, sizeof(text), "%" PRIu32, wanted->vlan);
+	if (wanted->has_vlan)
+		hardware_order_setting(how, "vlan", text);
+}
+
+/* "bridge=br0 vlan=10" */
+static void nic_settings_text(const struct nic_settings *wanted, struct buf *out)
+{
+	char rate[NIC_RATE_SIZE];
+
+	if (wanted->kind)
+		buf_printf(out, " %s=%.63s", wanted->kind, wanted->source);
+	if (wanted->has_vlan && wanted->vlan)
+		buf_printf(out, " vlan=%" PRIu32, wanted->vlan);
+	if (wanted->has_vlan && !wanted->vlan)
+		buf_append_str(out, " vlan=none");
+	if (wanted->link)
+		buf_printf(out, " link=%s", wanted->link == NIC_LINK_DOWN ? "down" : "up");
+	if (wanted->has_rate)
+		buf_printf(out, " rate=%s", nic_rate_text(rate, wanted->rate_kbit));
+}
+
+static void nic_say_settings(struct hardware_change *changing, const char *mac,
+			     const struct nic_settings *wanted)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+
+	nic_settings_text(wanted, &text);
+	buf_printf(&changing->text,
+		   hardware_change_waits(changing) ? MSG_VM_NIC_CHANGED_NEXT : MSG_VM_NIC_CHANGED,
+		   mac, buf_str(&text) + 1);
+}
+
+/* ---------------------------------------------------------------- the requests */
+
+static int take_new_nic(struct hardware_change *changing, char free_mac[DOMAIN_MAC_SIZE],
+			struct edit_nic *ret, struct nic_settings *ret_wanted)
+{
+	struct command_builder *builder = changing->builder;
+	const char *model = command_text(builder, "model"), *mac = command_text(builder, "mac");
+	int error;
+
+	if (!command_text(builder, "bridge") == !command_text(builder, "network"))
+		return REFUSE(builder, "bad-request", MSG_VM_NIC_WHERE);
+	error = take_nic_settings(builder, ret_wanted);
+	if (error)
+		return error;
+	*ret = (struct edit_nic){ ret_wanted->kind, ret_wanted->source, model ? model : "virtio",
+				  mac ? mac : free_mac };
+	if (!text_valid_name(ret->model, WIRE_NAME_MAX))
+		return REFUSE(builder, "invalid", MSG_VM_NIC_MODEL, ret->model);
+	if (mac)
+		return check_mac(changing, mac);
+	choose_mac(changing, free_mac);
+	return 0;
+}
+
+/* A card for a VLAN arrives with its link down; the agent raises it once the tap is in there. */
+static void nic_order_arrival(struct hardware_change *changing, const char *mac,
+			      const struct nic_settings *wanted)
+{
+	const struct nic_settings then = { .has_vlan = true, .vlan = wanted->vlan,
+					   .link = wanted->link };
+	_cleanup_(buf_free) struct buf xml = { 0 };
+
+	nic_order_settings(changing->change->how, &then);
+	if (!wanted->vlan)
+		return;
+	nic_change_definition(changing, mac, &(struct nic_settings){ .link = NIC_LINK_DOWN });
+	domain_edit_find(changing->hardware, NIC, mac, &xml);
+	wire_set(&changing->change->how->xml, buf_str(&xml));
+}
+
+int command_nic_add(struct command_builder *builder)
+{
+	static const char *const keys[] = { "name", "bridge", "network", "vlan", "link", "rate",
+					    "model", "mac", "next_start", NULL };
+	_cleanup_(hardware_change_end) struct hardware_change changing;
+	char free_mac[DOMAIN_MAC_SIZE];
+	struct nic_settings wanted;
+	struct edit_nic nic;
+	int error = hardware_change_begin(builder, keys, &changing);
+
+	if (!error)
+		error = take_new_nic(&changing, free_mac, &nic, &wanted);
+	if (error)
+		return error;
+	domain_edit_add_nic(changing.hardware, &nic);
+	if (wanted.has_vlan || wanted.has_rate || wanted.link)
+		nic_say_settings(&changing, nic.mac, &wanted);
+	else
+		buf_printf(&changing.text,
+			   hardware_change_waits(&changing) ? MSG_VM_NIC_ADDED_NEXT
+							    : MSG_VM_NIC_ADDED,
+			   nic.mac, nic.kind, nic.source);
+	error = nic_change_definition(&changing, nic.mac, &wanted);
+	if (!error)
+		error = hardware_change_plug(&changing, NIC, nic.mac);
+	if (!error && changing.change->how && command_has_feature(builder, FEATURE_DEVICE_SETTINGS))
+		nic_order_arrival(&changing, nic.mac, &wanted);
+	return error;
+}
+
+/* Without "mac", the only card of the VM. */
+static int take_card(const struct hardware_change *changing, const char **ret_mac)
+{
+	const Wire__Vm *vm = changing->vm;
+	const char *mac = command_text(changing->builder, "mac");
+
+	if (!command_given(changing->builder, "mac") && vm->essence->n_nics != 1)
+		return REFUSE(changing->builder, "invalid", MSG_VM_NIC_WHICH, vm->name,
+			      vm->essence->n_nics, vm->name);
+	if (!command_given(changing->builder, "mac"))
+		mac = vm->essence->nics[0]->mac;
+	if (!mac || !domain_edit_find(changing->hardware, NIC, mac, NULL))
+		return REFUSE(changing->builder, "no-such", MSG_VM_NO_NIC, vm->name, mac ? mac : "",
+			      vm->name);
+	*ret_mac = mac;
+	return 0;
+}
+
+/* Bridge and VLAN go together: one of them may have waited for the next start. */
+static void nic_order_change(Wire__DomChange *how, const struct nic_settings *wanted,
+			     const struct nic_settings *defined)
+{
+	struct nic_settings ordered = *defined;
+
+	ordered.has_rate = wanted->has_rate;
+	ordered.has_vlan = wanted->has_vlan || wanted->kind;
+	if (!wanted->kind && !(wanted->has_vlan && defined->source &&
+			       strcmp(defined->kind, "bridge") == 0))
+		ordered.kind = NULL;
+	nic_order_settings(how, &ordered);
+}
+
+int command_nic_set(struct command_builder *builder)
+{
+	static const char *const keys[] = { "name", "mac", "bridge", "network", "vlan", "link",
+					    "rate", "next_start", NULL };
+	_cleanup_(hardware_change_end) struct hardware_change changing;
+	struct nic_settings wanted, defined;
+	const char *mac = NULL;
+	Wire__DomChange *how;
+	int error = hardware_change_begin(builder, keys, &changing);
+
+	if (!error)
+		error = command_need_feature(builder, FEATURE_DEVICE_SETTINGS);
+	if (!error)
+		error = take_nic_settings(builder, &wanted);
+	if (!error && !wanted.kind && !wanted.has_vlan && !wanted.has_rate && !wanted.link)
+		error = REFUSE(builder, "invalid", MSG_VM_DEVICE_NO_SETTING,
+			       "bridge, network, vlan, link, rate");
+	/* Nothing would show that they wait, and the next change of the guest would drop them. */
+	if (!error && hardware_change_waits(&changing) && (wanted.has_rate || wanted.link))
+		error = REFUSE(builder, "invalid", MSG_VM_NIC_NOT_NEXT);
+	if (!error)
+		error = take_card(&changing, &mac);
+	if (!error)
+		error = nic_change_definition(&changing, mac, &wanted);
+	if (error)
+		return error;
+	/* The card itself waits for the next start. */
+	if (changing.runs && !identity_has_mac(changing.runs, mac))
+		changing.change->waits = true;
+	nic_say_settings(&changing, mac, &wanted);
+	domain_nic_read(changing.hardware, mac, &defined);
+	how = changing_guest(&changing, WIRE__DOM_CHANGE__KIND__NIC_SET, mac);
+	if (how)
+		nic_order_change(how, &wanted, &defined);
+	return hardware_change_finish(&changing);
+}
+
+int command_nic_remove(struct command_builder *builder)
+{
+	static const char *const keys[] = { "name", "mac", "next_start", NULL };
+	_cleanup_(hardware_change_end) struct hardware_change changing;
+	const char *mac = NULL;
+	int error = hardware_change_begin(builder, keys, &changing);
+
+	if (!error)
+		error = command_need_text(builder, "mac", &mac);
+	if (!error)
+		error = take_card(&changing, &mac);
+	if (error)
+		return error;
+	buf_printf(&changing.text,
+		   hardware_change_waits(&changing) ? MSG_VM_NIC_REMOVED_NEXT : MSG_VM_NIC_REMOVED,
+		   mac);
+	return hardware_change_unplug(&changing, NIC, mac);
+}

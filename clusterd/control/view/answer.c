@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The operator's view of the answers to a question to all nodes, and of the last validation. */
+#include "clusterd/control/view/view.h"
+
+#include <string.h>
+
+#include "base/base32.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+
+static const struct view_field lun_fields[] = {
+	{ "wwid", TEXT, "its wwid" },
+	{ "size_mib", NUMBER, "its size" },
+	{ "vendor", TEXT, "the vendor of its array" },
+	{ "model", TEXT, "the model of its array" },
+	{ "paths", NUMBER, "the paths to it" },
+	{ "paths_up", NUMBER, "those of them that work" },
+	{ "content", WORD,
+	  "what is on it; `silent`: it does not answer, `volume`: one of this cluster, `foreign`: "
+	  "one of another cluster" },
+	{ "what", TEXT, "that in words, or what is wrong with it" },
+	{ "use", TEXT, "what uses it on the node; `\"\"`: nothing" },
+	{ "volume", NUMBER, "the id of the volume whose header is on it; 0: none" },
+	{ "no_reservations", BOOLEAN,
+	  "it has no persistent reservations, so it can cut off no node" },
+	{ "no_abort", BOOLEAN, "it has no PREEMPT AND ABORT" },
+	{ "cache", TEXT, "its cache for writes, such as `write back`" },
+	{ "command_s", NUMBER, "how long the node waits for its answer" },
+	{ "lost_path_s", NUMBER, "the same for a lost path, by iSCSI" },
+	{ "several_cards", BOOLEAN, "by iSCSI: its one path uses several network cards" },
+	{ 0 },
+};
+static const struct view_table lun_table = { "LUN", &wire__seen_lun__descriptor, lun_fields };
+
+static const struct view_field finding_fields[] = {
+	{ "name", TEXT, "what was looked at" },
+	{ "of", TEXT, "of what, such as a directory" },
+	{ "value", TEXT, "what was found" },
+	{ 0 },
+};
+static const struct view_table finding_table = { "Finding", &wire__finding__descriptor,
+						 finding_fields };
+
+static json_t *log_part_gzip(const struct view *view)
+{
+	const Wire__LogPart *part = view->record;
+	size_t groups = part->gzip.len / 5 + 1;
+	_cleanup_(freep) uint8_t *padded = mem_new_array(uint8_t, groups * 5);
+	_cleanup_(freep) char *text = mem_new_array(char, groups * 8 + 1);
+
+	if (part->gzip.len)
+		memcpy(padded, part->gzip.data, part->gzip.len);
+	base32_write(padded, groups * 5, text);
+	return view_text(text);
+}
+
+static const struct view_field log_part_fields[] = {
+	{ "turn", NUMBER, "that of the request which it answers" },
+	{ "gzip", TEXT,
+	  "the end of the text before the skipped bytes: gzip, padded with zeros, in base32",
+	  log_part_gzip },
+	{ "size", NUMBER, "the bytes of the whole text" },
+	{ "crc", NUMBER, "its CRC-32C; parts belong together if it is the same" },
+	{ "truncated", BOOLEAN, "a limit has cost the text its oldest lines" },
+	{ 0 },
+};
+static const struct view_table log_part_table = { "Part of a log", &wire__log_part__descriptor,
+						  log_part_fields };
+
+static const struct view_field answer_fields[] = {
+	{ "node_name", TEXT, "the node", view_added },
+	{ "answered", BOOLEAN, "it has answered; if not, the other fields are missing",
+	  view_added },
+	{ "why", TEXT, "why it could find out nothing" },
+	{ "luns", OBJECTS, "only for `devices`: the LUNs that it sees", .of = &lun_table },
+	{ "left_out", NUMBER, "how many more LUNs there are" },
+	{ "findings", OBJECTS, "what it has found out", .of = &finding_table },
+	{ "log", OBJECT, "only for `log`: the part", .of = &log_part_table },
+	{ 0 },
+};
+const struct view_table view_answer = { "Answer of a node", &wire__seen__descriptor,
+					answer_fields };
+
+/* ---------------------------------------------------------------- validation */
+
+static const struct view_field result_fields[] = {
+	{ "check", TEXT, "the id of the check" },
+	{ "failed", BOOLEAN, "it failed; else it only warns" },
+	{ "detail", TEXT, "what was found" },
+	{ "nodes", NUMBERS, "ids of the nodes concerned; empty: none in particular" },
+	{ "failing", NUMBERS, "ids of those of them for which it failed" },
+	{ 0 },
+};
+static const struct view_table result_table = { "Result", &wire__check_result__descriptor,
+						result_fields };
+
+static const struct view_field validation_fields[] = {
+	{ "at_ms", NUMBER, "when it was made" },
+	{ "who", TEXT, "who made it" },
+	{ "kinds", TEXTS, "the kinds of checks that were made" },
+	{ "passed", NUMBER, "how many checks passed" },
+	{ "results", OBJECTS, "the others; nodes that took no part keep their earlier results",
+	  .of = &result_table },
+	{ 0 },
+};
+const struct view_table view_validation = { "Validation", &wire__validation__descriptor,
+					    validation_fields };
+
+/* ---------------------------------------------------------------- settings */
+
+static const struct view_field setting_fields[] = {
+	{ "name", TEXT, "its name" },
+	{ "value", TEXT, "its value" },
+	{ "default", TEXT, "its default" },
+	{ "set", BOOLEAN, "it was set, even if to the default" },
+	{ "unit", TEXT, "its unit" },
+	{ "help", TEXT, "what it does" },
+	{ 0 },
+};
+const struct view_table view_setting = { "Setting", NULL, setting_fields };

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/view/backup.h"
+
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/cluster/bare.h"
+#include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/snapshot/running_disks.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "messages/backup.h"
+#include "messages/retention.h"
+#include "messages/snapshot.h"
+#include "wire/message.h"
+
+static const struct view_field point_fields[] = {
+	{ "point", TEXT, "its directory below the store" },
+	{ "job", NUMBER, "the job that has made it; 0: not known" },
+	{ "at_ms", NUMBER, "the moment that it shows" },
+	{ "kind", WORD, "whether all was copied, compared, or known from a bitmap of changes" },
+	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
+	{ "read_bytes", NUMBER, "read from the VM's disks" },
+	{ "stored_bytes", NUMBER, "written to the store, or sent to a peer" },
+	{ 0 },
+};
+const struct view_table view_point_table = { "Point of a backup", &wire__backup_point__descriptor,
+					     point_fields };
+
+static const struct view_field job_fields[] = {
+	{ "id", NUMBER, "its number" },
+	{ "op", NUMBER, "the id of its operation" },
+	{ "state", WORD, "how far it is" },
+	{ "since_ms", NUMBER, "when that began" },
+	{ "node", NUMBER, "the id of the node that writes to the store; 0: none yet" },
+	{ "node_name", NODE_NAME, "that node's name", .from = "node" },
+	{ "done", NUMBER, "bytes that are copied" },
+	{ "total", NUMBER, "of how many; 0: not known yet" },
+	{ 0 },
+};
+static const struct view_table job_table = { "Job of a backup", &wire__backup_job__descriptor,
+					     job_fields };
+
+static json_t *view_backup_store(const struct view *view)
+{
+	const Wire__Volume *store = backup_store(view->source->state, view->whole->record);
+
+	return view_text(store ? store->name : "");
+}
+
+static json_t *view_backup_keep(const struct view *view)
+{
+	return view_text(backup_retention(view->source->state, view->whole->record));
+}
+
+/* Without a schedule, no point is expected. */
+static bool is_spoilt(const Wire__Vm *vm)
+{
+	return vm->backup && *vm->backup->spoilt && *vm->backup->schedule &&
+	       site_state(vm) != SITE_STATE(AWAY);
+}
+
+static json_t *view_backup_overdue(const struct view *view)
+{
+	return json_boolean(is_spoilt(view->whole->record) ||
+			    backup_overdue_ms(view->whole->record, view->source->wall_ms));
+}
+
+static const struct view_field backup_fields[] = {
+	{ "schedule", TEXT, "when (`backup`); `\"\"`: only when asked" },
+	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
+	  view_backup_store },
+	{ "keep", TEXT, "how many are kept (`backup_keep`)", view_backup_keep },
+	{ "last", OBJECT, "the last good one that was made; `null`: none",
+	  .of = &view_point_table },
+	{ "spoilt", TEXT, "why that is of no use after all; `\"\"`: nothing is known" },
+	{ "overdue", BOOLEAN, "it has a schedule, and that one is spoilt or older than twice its "
+	  "interval", view_backup_overdue },
+	{ "problem", TEXT, "what went wrong in the last job; `\"\"`: nothing", .from = "text" },
+	{ "job", OBJECT, "the one under way; `null`: none", .of = &job_table },
+	{ 0 },
+};
+const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backup__descriptor,
+					      backup_fields };
+
+static bool has_too_many_snapshots(const struct state *state, const Wire__Vm *vm)
+{
+	return vm->n_snapshots >= SNAPSHOTS_MAX && feature_level(state) < FEATURE_SPARE_SNAPSHOT &&
+	       !backup_snapshot(vm) && !backup_vm_rests(state, vm);
+}
+
+/* NULL: nothing in its record prevents a backup. */
+static char *why_backups_fail(const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(wire_freep) Wire__VmSnapshot *snapshot = wire_new(&wire__vm_snapshot__descriptor);
+
+	if (has_too_many_snapshots(state, vm))
+		return mem_printf(MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
+	return backup_plan(state, vm, 0, snapshot);
+}
+
+/* NULL: nothing is known that keeps its schedule from working. */
+static char *obstacle_text(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__VmBackup *backup = vm->backup;
+	_cleanup_(freep) char *why = NULL;
+
+	if (!backup || !*backup->schedule || backup->job || bare_vm_waits(vm) ||
+	    site_state(vm) == SITE_STATE(AWAY))
+		return NULL;
+	/* A plan reads the definition, which is too slow for all VMs of a large cluster. */
+	if (backup->failures || !backup->last || has_too_many_snapshots(state, vm))
+		why = why_backups_fail(state, vm);
+	if (why)
+		return mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why);
+	if (backup->failures < BACKUP_TRIES)
+		return NULL;
+	return mem_printf(MSG_BACKUP_GIVEN_UP, (int)backup->failures, vm->name, vm->name);
+}
+
+/* NULL: its backups lack no disk with data, or it gets none. */
+static char *partial_text(const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(freep) char *why = NULL;
+	const Wire__Disk *left;
+	const char *ejected;
+	size_t at = 0;
+
+	/* A backup by hand that lacks a disk leaves a remark. */
+	if (!vm->pending_restart || !vm->backup ||
+	    (!*vm->backup->schedule && !*vm->backup->text && !(vm->site && vm->site->n_replicas)))
+		return NULL;
+	left = running_disks_next_left(vm, &at);
+	ejected = running_disks_absent(vm);
+	if (!left)
+		return ejected ? mem_printf(MSG_BACKUP_LACKS_EJECTED, vm->name, ejected) : NULL;
+	why = *vm->backup->schedule && !vm->backup->job ? why_backups_fail(state, vm) : NULL;
+	return why ? mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why)
+		   : mem_printf(MSG_BACKUP_PARTIAL, vm->name, left->target, vm->name);
+}
+
+/* NULL: it is not. */
+static char *overdue_text(const struct view_source *source, const Wire__Vm *vm)
+{
+	uint64_t ms = backup_overdue_ms(vm, source->wall_ms);
+	char time[TEXT_QUANTITY_SIZE];
+
+	if (is_spoilt(vm))
+		return mem_printf(MSG_BACKUP_SPOILT, vm->name, vm->backup->spoilt, vm->name);
+	if (!ms)
+		return obstacle_text(source->state, vm) ?: partial_text(source->state, vm);
+	return mem_printf(MSG_BACKUP_OVERDUE, vm->name, text_format_ms(time, ms - ms % MINUTE_MS),
+			  vm->name);
+}
+
+void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json_t *list)
+{
+	_cleanup_(freep) char *text = overdue_text(source, vm);
+
+	if (text)
+		json_array_append_new(list, view_text(text));
+	if (vm->backup && *vm->backup->text)
+		json_array_append_new(list, view_text(vm->backup->text));
+}
+
+char *view_backup_warning_of(const struct state *state, const Wire__Command *command)
+{
+	bool is_set = command->body_case == WIRE__COMMAND__BODY_VM_SET;
+	const Wire__Vm *vm = is_set ? state_vm_named(state, command->vm_set->name) : NULL;
+	_cleanup_(freep) char *why = NULL;
+	struct schedule schedule;
+
+	for (size_t i = 0; vm && !why && i < command->vm_set->n_changes; i++)
+		if (strcmp(command->vm_set->changes[i]->key, "backup") == 0 &&
+		    schedule_parse(command->vm_set->changes[i]->value, &schedule) == 0)
+			why = why_backups_fail(state, vm);
+	return why ? mem_printf("the scheduled backups of %s will fail: %s", vm->name, why) : NULL;
+}
+
+void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *vm, json_t *list)
+{
+	_cleanup_(freep) char *text = overdue_text(source, vm);
+
+	if (text)
+		json_array_append_new(list,
+				      json_pack("{s:s,s:s}", "name", vm->name, "reason", text));
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The operator's view of events and incidents. */
+#include "clusterd/control/view/view.h"
+
+#include <stdio.h>
+
+#include "clusterd/core/fencing/incident.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/volume/volume.h"
+
+static const struct view_field event_fields[] = {
+	{ "id", NUMBER, "its number, higher than those of all earlier events" },
+	{ "time_ms", NUMBER, "when it happened" },
+	{ "severity", WORD, "how bad it is" },
+	{ "subject", TEXT, "what it is about: `vm web1`, `node n2`, `cluster`, …" },
+	{ "text", TEXT, "what happened" },
+	{ "op", NUMBER, "the id of the operation that it belongs to; 0: none" },
+	{ 0 },
+};
+const struct view_table view_event = { "Event", &wire__event__descriptor, event_fields };
+
+/* ---------------------------------------------------------------- incidents */
+
+static json_t *view_incident_over(const struct view *view)
+{
+	return json_boolean(incident_is_over(view->source->state, view->record));
+}
+
+static json_t *view_incident_why(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Incident *incident = view->record;
+	const Wire__Node *node = state_node(state, incident->node);
+	const Wire__Volume *volume = state_get(state, WIRE__TABLE__TABLE_VOLUME, incident->volume);
+	const Wire__VolumeMember *member = volume ? volume_member(volume, incident->node) : NULL;
+	char why[JUDGE_WHY_SIZE] = "";
+
+	if (incident->end != WIRE__INCIDENT__END__OPEN || !node)
+		return view_text("");
+	if (incident->kind == WIRE__INCIDENT__KIND__STORAGE_LOST)
+		return view_text(member ? member->reason : "");
+	derived_node_why(view->source, node, why, sizeof(why));
+	return view_text(why);
+}
+
+static json_t *view_incident_budget(const struct view *view)
+{
+	return view_number(state_setting_number(view->source->state, SET_RESTART_BUDGET_S) * 1000);
+}
+
+static json_t *view_incident_awaited(const struct view *view)
+{
+	return json_boolean(
+		incident_awaits(view->source->state, view->whole->record, view->record));
+}
+
+static const struct view_field try_fields[] = {
+	{ "device", TEXT, "the fence device; `\"\"`: an administrator's word" },
+	{ "asked", BOOLEAN, "the device was only asked whether the node is off" },
+	{ "first_ms", NUMBER, "how long after the incident began it was first tried" },
+	{ "last_ms", NUMBER, "the same for the last time" },
+	{ "times", NUMBER, "how often" },
+	{ "off", BOOLEAN, "that has proven the node off" },
+	{ "text", TEXT, "the last answer" },
+	{ 0 },
+};
+static const struct view_table try_table = { "Attempt", &wire__incident_try__descriptor,
+					     try_fields };
+
+static const struct view_field vm_fields[] = {
+	{ "vm", NUMBER, "its id" },
+	{ "name", TEXT, "its name" },
+	{ "free_ms", NUMBER,
+	  "how long after the incident began it was proven to run there no more; 0: it is not" },
+	{ "up_ms", NUMBER, "how long after the incident began it ran again; 0: not yet" },
+	{ "node", NUMBER, "the id of the node where it ran again; 0: none" },
+	{ "node_name", NODE_NAME, "its name", .from = "node" },
+	{ "awaited", BOOLEAN, "it should run, and does not yet", view_incident_awaited },
+	{ "stopped", BOOLEAN, "it was stopped before it ran again" },
+	{ 0 },
+};
+static const struct view_table vm_table = { "VM of an incident", &wire__incident_vm__descriptor,
+					    vm_fields };
+
+static const struct view_field incident_fields[] = {
+	{ "id", NUMBER, "its number" },
+	{ "kind", WORD,
+	  "a node was lost, ran without its clusterd, or was the only one to lose a volume" },
+	{ "node", NUMBER, "the id of the node" },
+	{ "name", TEXT, "its name then" },
+	{ "lost_ms", NUMBER, "when the incident began" },
+	{ "reason", TEXT, "why it began" },
+	{ "why", TEXT, "the reason for the node's present state, while the incident is open",
+	  view_incident_why },
+	{ "over", BOOLEAN, "the node is no longer lost, and all its VMs run that should",
+	  view_incident_over },
+	{ "end", WORD, "how it ended for the node; `went-on`: as a new incident" },
+	{ "end_ms", NUMBER, "how long after it began; 0: it has not" },
+	{ "text", TEXT, "the same in words" },
+	{ "tries", OBJECTS, "the attempts to prove the node off", .of = &try_table },
+	{ "vms", OBJECTS, "the VMs that it may have had", .of = &vm_table },
+	{ "vms_more", NUMBER, "how many more there were" },
+	{ "budget_ms", NUMBER, "the time in which VMs should run again (`restart.budget_s`)",
+	  view_incident_budget },
+	{ "answer", WORD,
+	  "whether an administrator allowed to cut the node's power (`incident approve`)" },
+	{ "who", TEXT, "that administrator" },
+	{ "on_ms", NUMBER,
+	  "how long after it began the node was switched on again; 0: it was not" },
+	{ "pulse", TEXT, "the volume where the node's heartbeat went on; `\"\"`: none" },
+	{ "pulse_ms", NUMBER, "how long after it began that ended; 0: it has not" },
+	{ "excused", BOOLEAN, "it does not count: fencing was suspended, or clusterd was stopped" },
+	{ "volume", NUMBER, "the id of the volume that the node lost; 0: none" },
+	{ "cut_ms", NUMBER,
+	  "how long after it began the node was cut off from that volume; 0: it was not" },
+	{ 0 },
+};
+static const struct view_field incident_internal[] = {
+	{ "incarnation", NUMBER, "the life of the node" },
+	{ "clock_ms", NUMBER, "when it began, by the cluster's clock" },
+	{ 0 },
+};
+const struct view_table view_incident = { "Incident", &wire__incident__descriptor, incident_fields,
+					  incident_internal };

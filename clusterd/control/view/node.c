@@ -1,0 +1,578 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The operator's view of a node. */
+#include "clusterd/control/view/view.h"
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/control/drain_progress.h"
+#include "clusterd/control/protection.h"
+#include "clusterd/core/fencing/proof.h"
+#include "clusterd/core/placement/usage.h"
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/migration_network.h"
+
+static bool view_node_is_in(uint64_t nodes, const Wire__Node *node)
+{
+	return node->id >= 1 && node->id <= 64 && (nodes >> (node->id - 1) & 1);
+}
+
+/* ---------------------------------------------------------------- what the cluster says of it */
+
+static json_t *view_node_state_text(const struct view *view)
+{
+	return view_text(derived_node_state(view->source, view->record));
+}
+
+static json_t *view_node_why(const struct view *view)
+{
+	char why[JUDGE_WHY_SIZE];
+
+	derived_node_why(view->source, view->record, why, sizeof(why));
+	return view_text(why);
+}
+
+static json_t *view_node_unprovable(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+	char why[JUDGE_WHY_SIZE];
+
+	protect_node(view->source->state, (uint32_t)node->id, why, sizeof(why));
+	return view_text(why);
+}
+
+static json_t *view_node_seen(const struct view *view)
+{
+	return view_number(derived_node_unseen(view->source, view->record));
+}
+
+static json_t *view_node_votes(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return json_boolean(state_voter(view->source->state, (uint32_t)node->id));
+}
+
+static json_t *view_node_is_member(const struct view *view)
+{
+	const struct core_standing *standing = &view->source->standing;
+
+	return json_boolean(view_node_is_in(standing->members & ~standing->left_out, view->record));
+}
+
+static json_t *view_node_is_in_ring(const struct view *view)
+{
+	return json_boolean(view_node_is_in(view->source->standing.ring, view->record));
+}
+
+static json_t *view_node_is_ready(const struct view *view)
+{
+	return json_boolean(view_node_is_in(view->source->standing.ready, view->record));
+}
+
+static json_t *view_node_feature(const struct view *view)
+{
+	return view_number(feature_known_by(view->record));
+}
+
+static const Wire__Measure *view_node_measure(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return state_get(view->source->state, WIRE__TABLE__TABLE_MEASURE, node->id);
+}
+
+static json_t *view_node_validated(const struct view *view)
+{
+	const Wire__Measure *measure = view_node_measure(view);
+
+	return view_number(measure ? measure->at_ms : 0);
+}
+
+/* None, while the node has yet to say how it was at a validation just now. */
+static json_t *view_node_changes(const struct view *view)
+{
+	const Wire__Measure *measure = view_node_measure(view);
+	const Wire__Node *node = view->record;
+	bool is_due = measure && measure->next_ms && measure->boot_id == node->boot_id;
+	json_t *changes = json_array();
+
+	for (size_t i = 0; measure && !is_due && i < measure->n_changes; i++)
+		json_array_append_new(changes, json_string(measure->changes[i]));
+	return changes;
+}
+
+/* ---------------------------------------------------------------- its VMs */
+
+static json_t *view_node_vms(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Node *node = view->record;
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		n += vm->owner == node->id;
+	}
+	return view_number(n);
+}
+
+/* The memory of its VMs that run, of one kind. */
+static json_t *view_node_used(const struct view *view, enum plan_resource kind)
+{
+	const struct state *state = view->source->state;
+	const Wire__Node *node = view->record;
+	uint64_t mib = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+		const Wire__Essence *runs = vm->live ? vm->live : vm->essence;
+
+		if (vm->owner == node->id && runs && !derived_vm_at_rest(vm) &&
+		    node_usage_memory_of(runs) == kind)
+			mib += runs->memory_mib;
+	}
+	return view_number(mib);
+}
+
+static json_t *view_node_memory(const struct view *view)
+{
+	return view_node_used(view, PLAN_MEMORY);
+}
+
+static json_t *view_node_pages_2m(const struct view *view)
+{
+	return view_node_used(view, PLAN_PAGES_2M);
+}
+
+static json_t *view_node_pages_1g(const struct view *view)
+{
+	return view_node_used(view, PLAN_PAGES_1G);
+}
+
+/* ---------------------------------------------------------------- its parts */
+
+static const struct view_field load_fields[] = {
+	{ "cpus", NUMBER, "its processors" },
+	{ "cpu", NUMBER, "average use, in thousandths of a processor" },
+	{ "peak", NUMBER, "highest use, in thousandths of a processor" },
+	{ "cpu_wait", NUMBER, "thousandths of the time in which something waited for a processor" },
+	{ "memory_wait", NUMBER, "the same for memory" },
+	{ "io_wait", NUMBER, "the same for disks" },
+	{ "free_mib", NUMBER, "memory that VMs could still get, in MiB" },
+	{ "received_kib_s", NUMBER, "received by its network cards, in KiB/s" },
+	{ "sent_kib_s", NUMBER, "sent by its network cards, in KiB/s" },
+	{ 0 },
+};
+static const struct view_table load_table = { "Load of a node", &wire__load__descriptor,
+					      load_fields };
+
+static json_t *view_node_load(const struct view *view)
+{
+	const struct node_load *load = derived_node_load(view->source, view->record);
+
+	return view_part(&load_table, view, load ? load->told : NULL);
+}
+
+static const struct view_field drain_fields[] = {
+	{ "op", NUMBER, "the operation of the drain" },
+	{ "vms", NUMBER, "how many VMs had to leave when it began" },
+	{ "left", NUMBER, "how many still have to", view_added },
+	{ "about_ms", NUMBER, "how long that takes, about; 0: unknown", view_added },
+	{ "partly", BOOLEAN, "it takes longer than that: the time of some VMs is unknown",
+	  view_added },
+	{ "until_ms", NUMBER, "the deadline; 0: none" },
+	{ "hurry_ms", NUMBER,
+	  "from when on VMs may pause for longer to meet the deadline; 0: never" },
+	{ "shutdown", BOOLEAN,
+	  "the node will be switched off: VMs that cannot move are shut down" },
+	{ 0 },
+};
+static const struct view_table drain_table = { "Drain", &wire__drain__descriptor, drain_fields };
+
+static json_t *view_node_drain(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+	json_t *json = view_part(&drain_table, view, node->drain);
+	struct drain_progress progress;
+
+	if (!drain_progress(view->source, node, &progress))
+		return json;
+	view_set_number(json, "vms", progress.vms);
+	view_set_number(json, "left", progress.left);
+	view_set_number(json, "about_ms", progress.ms);
+	view_set_bool(json, "partly", progress.partly);
+	return json;
+}
+
+static const struct view_field address_fields[] = {
+	{ "address", TEXT, "the IP address" },
+	{ "prefix", NUMBER, "how many of its bits are the network's" },
+	{ "fast", BOOLEAN, "its network card has 25 Gbit/s or more" },
+	{ 0 },
+};
+static const struct view_table address_table = { "Address", &wire__net_address__descriptor,
+						 address_fields };
+
+static const struct view_field fault_fields[] = {
+	{ "uuid", TEXT, "the VM" },
+	{ "kind", WORD, "its TPM is not copied to its volume, or a write has outlived its QEMU" },
+	{ "cause", TEXT, "why its TPM is not copied" },
+	{ 0 },
+};
+static const struct view_table fault_table = { "Fault of a guest", &wire__guest_fault__descriptor,
+					       fault_fields };
+
+static const struct view_field facts_fields[] = {
+	{ "memory_mib", NUMBER, "its memory, without huge pages" },
+	{ "pages_2m_mib", NUMBER, "its memory in huge pages of 2 MiB" },
+	{ "pages_1g_mib", NUMBER, "its memory in huge pages of 1 GiB" },
+	{ "cpus", NUMBER, "its processors" },
+	{ "max_vcpus", NUMBER, "how many virtual CPUs one VM can have; 0: unknown" },
+	{ "kvm", BOOLEAN, "it has KVM" },
+	{ "uefi", BOOLEAN, "libvirt has UEFI firmware for VMs" },
+	{ "agent_ok", BOOLEAN, "libvirt answers, so it can run VMs" },
+	{ "agent_reason", TEXT, "if not, why" },
+	{ "no_libvirt", BOOLEAN, "libvirt is not installed, and has not run since the boot" },
+	{ "no_key", BOOLEAN, "it has no key file, so it cannot open secrets" },
+	{ "volumes", TEXTS, "the volumes whose directory it has" },
+	{ "bridges", TEXTS, "its bridges" },
+	{ "vlan_bridges", TEXTS, "those of them that filter VLANs" },
+	{ "linked_bridges", TEXTS, "those with an uplink that has a carrier" },
+	{ "unlinked_bridges", TEXTS, "those whose uplinks all lack it" },
+	{ "guest_faults", OBJECTS, "faults of its guests that only it can see, at most 20",
+	  .of = &fault_table },
+	{ "networks", TEXTS, "the libvirt networks that are active" },
+	{ "addresses", OBJECTS, "where other machines reach it, one address for each network",
+	  .of = &address_table },
+	{ "lacks", TEXTS,
+	  "files and devices outside of volumes that VMs name and it does not have" },
+	{ "cpu_vendor", TEXT, "`Intel`, `AMD` or `Hygon`" },
+	{ "cpu_model", TEXT, "the processor model that libvirt finds" },
+	{ "cpu_features", TEXT, "all features that this model has here, with blanks between them" },
+	{ "cpu_basic", TEXT, "those of them that the model's name implies" },
+	{ "cpu_models", TEXT, "the processor models that VMs can get here" },
+	{ "cpu_known", TEXT, "the features that libvirt knows" },
+	{ "address_bits", NUMBER,
+	  "how long physical addresses are that KVM can give a VM; 0: unknown" },
+	{ "machines", TEXT, "the machine types of QEMU" },
+	{ "emulator", TEXT, "the path of QEMU" },
+	{ "host_uuid", TEXT, "the uuid by which libvirt tells machines apart" },
+	{ "libvirt_version", TEXT, "the version of libvirt" },
+	{ "qemu_version", TEXT, "the version of QEMU" },
+	{ "kernel_version", TEXT, "the version of the kernel" },
+	{ "daemon_version", TEXT, "the version of clusterd" },
+	{ 0 },
+};
+static const struct view_table facts_table = { "Facts", &wire__node_facts__descriptor,
+					       facts_fields };
+
+static const struct view_field link_fields[] = {
+	{ "node", NUMBER, "the id of the other node" },
+	{ "bytes_s", NUMBER, "how fast the memory of VMs went there, in bytes per second" },
+	{ 0 },
+};
+static const struct view_table link_table = { "Link", &wire__link_speed__descriptor, link_fields };
+
+static const struct view_field quarantine_fields[] = {
+	{ "since_ms", NUMBER, "when it began" },
+	{ "until_ms", NUMBER, "when it ends, by the cluster's clock" },
+	{ 0 },
+};
+static const struct view_table quarantine_table = { "Quarantine", &wire__quarantine__descriptor,
+						    quarantine_fields };
+
+static const struct view_field proof_fields[] = {
+	{ "name", TEXT, "the fence device, or what else it is" },
+	{ "shared", TEXT, "proofs with the same word here fail together" },
+	{ "disks_only", BOOLEAN, "it is a proof only for VMs with all disks on such volumes" },
+	{ 0 },
+};
+static const struct view_table proof_table = { "Proof", NULL, proof_fields };
+
+static json_t *view_node_proofs(const struct view *view)
+{
+	struct proof_source source = { 0 };
+	json_t *proofs = json_array();
+
+	while (proof_next(view->source->state, view->record, &source)) {
+		_cleanup_(freep) char *name = mem_printf("%s%s", source.label, source.name);
+		json_t *proof = json_object();
+
+		view_set_text(proof, "name", name);
+		view_set_text(proof, "shared", source.shared);
+		view_set_bool(proof, "disks_only", source.of_disks);
+		json_array_append_new(proofs, proof);
+	}
+	return proofs;
+}
+
+static const struct view_field self_fence_fields[] = {
+	{ "lease_ms", NUMBER, "how long a lease lasts; 0: the node has none" },
+	{ "watchdog_ms", NUMBER,
+	  "after how long without a sign of life the watchdog resets the node" },
+	{ "weak", BOOLEAN, "the watchdog is only a program of the kernel" },
+	{ "device", TEXT, "the watchdog's name" },
+	{ "why", TEXT, "why the node has no lease" },
+	{ "over", BOOLEAN, "the lease has ended, and the node's VMs with it" },
+	{ 0 },
+};
+static const struct view_field self_fence_internal[] = {
+	{ "session", NUMBER, "the log entry with which the lease began" },
+	{ "voters", NUMBER, "the nodes that renew the lease, as bits" },
+	{ "silent", NUMBER, "those of them that no longer do, as bits" },
+	{ 0 },
+};
+static const struct view_table self_fence_table = { "Self-fencing", &wire__self_fence__descriptor,
+						    self_fence_fields, self_fence_internal };
+
+static const struct view_field rehearsal_fields[] = {
+	{ "op", NUMBER, "the operation of the test" },
+	{ "text", TEXT, "what the fence device has answered" },
+	{ "off", BOOLEAN, "the fence device says that the node is off" },
+	{ "gone", BOOLEAN, "the node has left Corosync's ring" },
+	{ "left", BOOLEAN, "the node was shut down, and its power not cut" },
+	{ 0 },
+};
+static const struct view_field rehearsal_internal[] = {
+	{ "until_ms", NUMBER, "when the test ends at the latest, by the cluster's clock" },
+	{ "told_ms", NUMBER, "when the device answered, by the cluster's clock" },
+	{ "ons", NUMBER, "how often it was tried to switch the node on again" },
+	{ "on_ms", NUMBER, "when that succeeded, by the cluster's clock" },
+	{ "ordered", BOOLEAN, "the device was told to cut the power" },
+	{ "lives", NUMBER, "the boots of the other nodes at that time" },
+	{ 0 },
+};
+static const struct view_table rehearsal_table = { "Power test", &wire__rehearsal__descriptor,
+						   rehearsal_fields, rehearsal_internal };
+
+static const struct view_field ring_fields[] = {
+	{ "in_force", BOOLEAN, "Corosync on all nodes knows this node, so its own may start" },
+	{ "version", NUMBER, "the version of corosync.conf that it has; 0: none of clusterd's" },
+	{ "current", BOOLEAN, "that is the last version, and Corosync uses it" },
+	{ "why", TEXT, "why it does not take a newer one" },
+	{ 0 },
+};
+static const struct view_table ring_table = { "File of a node", NULL, ring_fields };
+
+static json_t *view_node_ring_file(const struct view *view)
+{
+	const Wire__Cluster *cluster = state_cluster(view->source->state);
+	const Wire__Node *node = view->record;
+	const Wire__NodeRing *file = node->ring_file;
+	const Wire__Ring *ring = cluster ? cluster->ring : NULL;
+	json_t *json;
+
+	if (!ring)
+		return json_null();
+	json = json_object();
+	view_set_bool(json, "in_force", view_node_is_in(ring->members, node));
+	view_set_number(json, "version", file ? file->disk : 0);
+	view_set_bool(json, "current",
+		      file && file->disk == ring->version && file->running == ring->version);
+	view_set_text(json, "why", file ? file->why : "");
+	return json;
+}
+
+/* The address for guests' memory, if migration.network is set. */
+static json_t *view_node_migration_address(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Node *node = view->record;
+
+	if (!*state_setting(state, SET_MIGRATION_NETWORK) || !node->facts || node->witness)
+		return NULL;
+	return view_text(network_address(state, (uint32_t)node->id));
+}
+
+static json_t *view_facts_current(const struct view *view)
+{
+	return json_boolean(derived_facts_current(view->source, view->record));
+}
+
+static json_t *view_facts_as_of(const struct view *view)
+{
+	return view_number(derived_facts_as_of(view->source, view->record));
+}
+
+static const struct view_field node_fields[] = {
+	{ "id", NUMBER, "its number from 1 to 64, which is also its nodeid in corosync.conf" },
+	{ "name", TEXT, "its name" },
+	{ "state", WORD,
+	  "its state on record; `new`: it has never reported, `left`: its clusterd was stopped" },
+	{ "state_text", TEXT, "the state in a word or two, as `clusterctl node list` shows it",
+	  view_node_state_text },
+	{ "why", TEXT, "the reason for the state; for a lost node, what its fencing waits for",
+	  view_node_why },
+	{ "reason", TEXT, "the reason that was noted when the state changed" },
+	{ "since_ms", NUMBER, "when the state changed" },
+	{ "last_up_ms", NUMBER, "when it was last up; 0: it is, or it never was" },
+	{ "seen_ms", NUMBER,
+	  "when the node that answers last saw it; 0: it sees it, or has not since its own start",
+	  view_node_seen },
+	VIEW_AS_OF,
+	{ "member", BOOLEAN, "its clusterd takes part", view_node_is_member },
+	{ "ring", BOOLEAN, "Corosync sees it", view_node_is_in_ring },
+	{ "ready", BOOLEAN, "it can run VMs", view_node_is_ready },
+	{ "left_out", TEXT, "why its clusterd runs without taking part" },
+	{ "voter", BOOLEAN, "it votes", view_node_votes },
+	{ "no_vote", BOOLEAN, "it must not vote (`vote=no`)" },
+	{ "witness", BOOLEAN, "it never runs VMs" },
+	{ "failure_domain", TEXT, "what it shares a risk with, such as `rack1`" },
+	{ "address", TEXT, "where other nodes send VMs to, without `migration.network`" },
+	{ "migration_address", TEXT,
+	  "its address in `migration.network`, `\"\"` if it has none; missing without that setting",
+	  view_node_migration_address },
+	{ "ring_links", TEXTS, "its addresses for Corosync; empty: only `address`" },
+	{ "ring_file", OBJECT,
+	  "how far it is with corosync.conf; `null`: administrators write that file",
+	  view_node_ring_file, &ring_table },
+	{ "vms", NUMBER, "how many VMs it owns", view_node_vms },
+	{ "memory_used_mib", NUMBER, "memory of its VMs, without huge pages", view_node_memory },
+	{ "pages_2m_used_mib", NUMBER, "their memory in huge pages of 2 MiB", view_node_pages_2m },
+	{ "pages_1g_used_mib", NUMBER, "their memory in huge pages of 1 GiB", view_node_pages_1g },
+	{ "load", OBJECT, "what it uses, by its last report; `null`: unknown", view_node_load,
+	  &load_table },
+	{ "drained", BOOLEAN, "it takes no VMs" },
+	{ "drain", OBJECT, "while its VMs are moved away; else `null`", view_node_drain,
+	  &drain_table },
+	{ "until_boot", BOOLEAN, "it will take VMs again after its next boot" },
+	{ "quarantine", OBJECT, "while it gets no VMs because it failed repeatedly; else `null`",
+	  .of = &quarantine_table },
+	{ "leaving", TEXT, "who asked to remove it; it leaves as soon as it no longer votes" },
+	{ "gone", BOOLEAN, "it is gone for good, and another machine can replace it (`gone=yes`)" },
+	{ "replaced", BOOLEAN, "another machine has replaced it" },
+	{ "web", TEXT, "where browsers reach its Cockpit (`web`); `\"\"`: by its name" },
+	{ "held_back", TEXT, "for a lost node, why it is not fenced" },
+	{ "unprovable", TEXT,
+	  "why its death could not be proven, by the last test of its fence device or watchdog; "
+	  "or why it cannot fence others",
+	  view_node_unprovable },
+	{ "proofs", OBJECTS, "what would prove its death if it died now", view_node_proofs,
+	  &proof_table },
+	{ "self_fence", OBJECT, "its lease, with `fence.self`; else `null`",
+	  .of = &self_fence_table },
+	{ "rehearsal", OBJECT, "while its fencing is tested by switching it off; else `null`",
+	  .of = &rehearsal_table },
+	{ "reset_ms", NUMBER, "when its watchdog passed its last test; 0: not" },
+	{ "unreset_ms", NUMBER, "when its watchdog failed its last test; 0: not" },
+	{ "incarnation", NUMBER,
+	  "grows with each boot and each proven death; `node_dead` takes it, to mean this life" },
+	{ "facts", OBJECT, "what it reports about itself; `null`: nothing yet",
+	  .of = &facts_table },
+	{ "facts_current", BOOLEAN, "whether `facts` are current: it is up, and there is a quorum",
+	  view_facts_current },
+	{ "facts_as_of_ms", NUMBER, "if not, the time of `facts`; 0: unknown", view_facts_as_of },
+	{ "links", OBJECTS, "how fast VMs have migrated to other nodes", .of = &link_table },
+	{ "feature_max", NUMBER,
+	  "the highest feature level that its clusterd knows; 0: never reported",
+	  view_node_feature },
+	{ "validated_ms", NUMBER, "when it was last validated; 0: never", view_node_validated },
+	{ "changes", TEXTS, "a sentence for each change since", view_node_changes },
+	{ 0 },
+};
+static const struct view_field node_internal[] = {
+	{ "kernel_boot_id", TEXT, "the boot id of its kernel" },
+	{ "boot_id", ID, "the start of its clusterd whose reports count" },
+	{ "disk_id", ID, "the store with which it last joined" },
+	{ "freeze_ms", NUMBER, "how long it is not suspected after a clean stop of clusterd" },
+	{ "proven", NUMBER, "the log entry before its fence device proved it off" },
+	{ "vouched", BOOLEAN, "only an administrator says that it is off" },
+	{ "told_agent", BOOLEAN, "an event has told that its libvirt does not answer" },
+	{ "pulse", NUMBER, "the nodes that see its heartbeat on a volume, as bits" },
+	{ "pulse_volume", NUMBER, "the id of that volume" },
+	{ "trusted_ms", NUMBER, "when its last quarantine ended, by the cluster's clock" },
+	{ "self_fences", NUMBER, "how often in a row it has ended its VMs itself" },
+	{ "self_fenced_ms", NUMBER, "when it last did, by the cluster's clock" },
+	{ "self_fenced", NUMBER, "the lease with which it last did" },
+	{ 0 },
+};
+const struct view_table view_node = { "Node", &wire__node__descriptor, node_fields, node_internal };
+
+/* ---------------------------------------------------------------- in the status */
+
+static json_t *view_node_agent_ok(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return json_boolean(node->facts && node->facts->agent_ok);
+}
+
+static json_t *view_node_agent_reason(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return view_text(node->facts ? node->facts->agent_reason : "");
+}
+
+static const struct view_field brief_fields[] = {
+	{ "id" },
+	{ "name" },
+	{ "state" },
+	{ "state_text" },
+	{ "why" },
+	{ "reason" },
+	{ "seen_ms" },
+	{ "current" },
+	{ "as_of_ms" },
+	{ "member" },
+	{ "ring" },
+	{ "ready" },
+	{ "left_out" },
+	{ "voter" },
+	{ "witness" },
+	{ "vms" },
+	{ "memory_used_mib" },
+	{ "pages_2m_used_mib" },
+	{ "pages_1g_used_mib" },
+	{ "drained" },
+	{ "unprovable" },
+	{ "feature_max" },
+	{ "validated_ms" },
+	{ "changes" },
+	{ "agent_ok", BOOLEAN, "libvirt answers, so it can run VMs", view_node_agent_ok },
+	{ "agent_reason", TEXT, "if not, why", view_node_agent_reason },
+	{ 0 },
+};
+const struct view_table view_node_brief = { "Node in the status", &wire__node__descriptor,
+					    brief_fields, .like = &view_node };
+
+static json_t *view_node_size(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return view_number(node->facts ? node->facts->memory_mib : 0);
+}
+
+static json_t *view_node_cpus(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return view_number(node->facts ? node->facts->cpus : 0);
+}
+
+static json_t *view_node_fenceable(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Node *node = view->record;
+
+	return json_boolean(proof_needs_no_device(state, node) ||
+			    node_proving_device(state, (uint32_t)node->id));
+}
+
+static const struct view_field watched_fields[] = {
+	{ "id" }, { "name" }, { "state" }, { "state_text" }, { "why" }, { "since_ms" },
+	{ "current" }, { "member" }, { "ready" }, { "witness" }, { "voter" }, { "vms" },
+	{ "memory_used_mib" }, { "load" }, { "drained" }, { "drain" }, { "quarantine" },
+	{ "unprovable" }, { "validated_ms" }, { "address" }, { "web" },
+	{ "agent_ok", BOOLEAN, "libvirt answers, so it can run VMs", view_node_agent_ok },
+	{ "memory_mib", NUMBER, "its memory, without huge pages", view_node_size },
+	{ "cpus", NUMBER, "its processors", view_node_cpus },
+	{ "fenceable", BOOLEAN, "a tested device, or a lease, could prove its death",
+	  view_node_fenceable },
+	{ "self_fences", NUMBER, "how often in a row it has ended its VMs itself" },
+	{ 0 },
+};
+const struct view_table view_node_watched = { "Brief node", &wire__node__descriptor,
+					      watched_fields, .like = &view_node };

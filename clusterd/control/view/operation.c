@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The operator's view of an operation, and of a migration's progress. */
+#include "clusterd/control/view/view.h"
+
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/migration_queue.h"
+#include "messages/message.h"
+#include "messages/vm.h"
+
+static bool view_operation_fences(const Wire__Operation *operation)
+{
+	return operation->kind == WIRE__OPERATION__KIND__FENCE ||
+	       operation->kind == WIRE__OPERATION__KIND__FENCE_TEST ||
+	       operation->kind == WIRE__OPERATION__KIND__SWITCH_TEST ||
+	       operation->kind == WIRE__OPERATION__KIND__RESET_TEST ||
+	       operation->kind == WIRE__OPERATION__KIND__POWER_ON;
+}
+
+static const Wire__Vm *view_operation_vm(const struct view *view)
+{
+	const Wire__Operation *operation = view->record;
+
+	return operation->vm ? state_vm(view->source->state, operation->vm) : NULL;
+}
+
+static json_t *view_operation_vm_name(const struct view *view)
+{
+	const Wire__Vm *vm = view_operation_vm(view);
+
+	return view_text(vm ? vm->name : "");
+}
+
+static json_t *view_operation_device(const struct view *view)
+{
+	const Wire__Operation *operation = view->record;
+	const Wire__Fence *device =
+		state_get(view->source->state, WIRE__TABLE__TABLE_FENCE, operation->device);
+
+	return view_text(device ? device->name : "");
+}
+
+/* The record of a VM goes before its operations do. */
+static json_t *view_operation_subject(const struct view *view)
+{
+	const Wire__Operation *operation = view->record;
+
+	if (view_operation_fences(operation))
+		return view_text(derived_name(view->source->state, operation->node));
+	if (operation->vm && !view_operation_vm(view))
+		return json_sprintf("%s (removed)", operation->vm_name);
+	return view_operation_vm_name(view);
+}
+
+/* The node that a start was last tried on. */
+static uint32_t view_operation_placed(const Wire__Operation *operation)
+{
+	for (size_t i = operation->n_marks; i-- > 0;)
+		if (message_is(operation->marks[i]->what, MSG_VM_MARK_PLACED))
+			return operation->marks[i]->node;
+	return 0;
+}
+
+static json_t *view_operation_on(const struct view *view)
+{
+	const Wire__Operation *operation = view->record;
+	uint32_t node = operation->node;
+
+	if (view_operation_fences(operation))
+		node = operation->to;
+	else if (operation->kind == WIRE__OPERATION__KIND__START ||
+		 operation->kind == WIRE__OPERATION__KIND__RESTART)
+		node = view_operation_placed(operation);
+	return view_text(derived_name(view->source->state, node));
+}
+
+static json_t *view_operation_text(const struct view *view)
+{
+	const Wire__Operation *operation = view->record;
+	const Wire__Vm *vm = view_operation_vm(view);
+	char why[JUDGE_WHY_SIZE];
+
+	if (vm && vm->op == operation->id) {
+		if (vm->queued)
+			queue_say(view->source->state, vm, why, sizeof(why));
+		if (vm->queued || derived_vm_waits(view->source, vm, why, sizeof(why)))
+			return view_text(why);
+	}
+	return view_text(operation->text);
+}
+
+static const struct view_field mark_fields[] = {
+	{ "what", TEXT, "what happened" },
+	{ "at_ms", NUMBER, "when" },
+	{ "node", NUMBER, "the id of the node where; 0: none" },
+	{ 0 },
+};
+static const struct view_table mark_table = { "Step", &wire__mark__descriptor, mark_fields };
+
+static const struct view_field progress_fields[] = {
+	{ "name", TEXT, "the VM; only in the answer to `progress`", view_added },
+	{ "total", NUMBER, "memory to copy, in bytes; or data of a disk that is moved or merged" },
+	{ "done", NUMBER, "so much of that was copied" },
+	{ "rate", NUMBER, "how fast, in bytes per second" },
+	{ "pass", NUMBER, "how often the memory was gone through, as the guest changes it" },
+	{ "eta_ms", NUMBER, "how long the rest takes, about; 0: unknown" },
+	{ "paused_ms", NUMBER, "when the guest was paused for the end; 0: it runs" },
+	{ "foreseen_ms", NUMBER, "how long the copy was expected to take; 0: unknown" },
+	{ "foreseen_pause_ms", NUMBER, "how long the pause was expected to be" },
+	{ "held_ms", NUMBER, "how long it has waited for other migrations" },
+	{ "of_disks", BOOLEAN, "the figures are those of local disks; the memory follows" },
+	{ 0 },
+};
+static json_t *view_progress_domain(const struct view *view)
+{
+	return json_null();
+}
+
+static const struct view_field progress_internal[] = {
+	{ "domain", OBJECT, "always `null`", view_progress_domain },
+	{ 0 },
+};
+const struct view_table view_progress = { "Progress", &wire__progress__descriptor, progress_fields,
+					  progress_internal };
+
+static const struct view_field operation_fields[] = {
+	{ "id", NUMBER, "its number" },
+	{ "kind", WORD, "what is done" },
+	{ "outcome", WORD, "how it ended; `running`: it has not" },
+	{ "text", TEXT, "how it ended, or what it waits for", view_operation_text },
+	{ "reason", TEXT, "who or what asked for it" },
+	{ "subject", TEXT, "the VM that it is about; for fencing, the node",
+	  view_operation_subject },
+	{ "on_name", TEXT,
+	  "the node that carries it out; for a migration, the one that the VM leaves",
+	  view_operation_on },
+	{ "begun_ms", NUMBER, "when it began" },
+	{ "ended_ms", NUMBER, "when it ended; 0: it has not" },
+	{ "vm", NUMBER, "the id of the VM; 0: none" },
+	{ "vm_name", TEXT, "its name; `\"\"` once it is removed", view_operation_vm_name },
+	{ "node", NUMBER,
+	  "the id of the node: for fencing its target, else the first one involved" },
+	{ "node_name", NODE_NAME, "its name", .from = "node" },
+	{ "to", NUMBER, "the id of the other node: for fencing the one that calls the device" },
+	{ "to_name", NODE_NAME, "its name", .from = "to" },
+	{ "device", NUMBER, "the id of the fence device; 0: none" },
+	{ "device_name", TEXT, "its name", view_operation_device },
+	{ "status_only", BOOLEAN, "the device is only asked whether the node is off" },
+	{ "marks", OBJECTS, "its steps", .of = &mark_table },
+	{ "course", OBJECT, "for a live migration that has ended, how it went; else `null`",
+	  .of = &view_progress },
+	{ 0 },
+};
+static const struct view_field operation_internal[] = {
+	{ "incarnation", NUMBER, "the life of the node that is fenced" },
+	{ "clock_ms", NUMBER, "when the fencing began, by the cluster's clock" },
+	{ "index", NUMBER, "the log entry that began the fencing" },
+	{ "first", BOOLEAN, "a test of a device is repeated if it fails" },
+	{ 0 },
+};
+const struct view_table view_operation = { "Operation", &wire__operation__descriptor,
+					   operation_fields, operation_internal };

@@ -1,0 +1,584 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The operator's view of a VM. */
+#include "clusterd/control/view/view.h"
+
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/control/live_migration.h"
+#include "clusterd/control/power_loss.h"
+#include "clusterd/control/protection.h"
+#include "clusterd/control/view/backup.h"
+#include "clusterd/control/view/carry.h"
+#include "clusterd/control/view/guest.h"
+#include "clusterd/control/view/site.h"
+#include "clusterd/control/vm_faults.h"
+#include "clusterd/core/placement/judge.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "domain/hardware.h"
+#include "messages/disk_move.h"
+#include "messages/snapshot.h"
+
+enum { DIFFERENCE_SIZE = 600 };
+
+/* ---------------------------------------------------------------- how it is */
+
+static json_t *view_vm_state(const struct view *view)
+{
+	return view_text(derived_vm_state(view->source, view->record));
+}
+
+static json_t *view_vm_last_known(const struct view *view)
+{
+	return view_text(derived_vm_last_known(view->source, view->record));
+}
+
+static json_t *view_vm_why(const struct view *view)
+{
+	char why[JUDGE_WHY_SIZE];
+
+	derived_vm_why(view->source, view->record, why, sizeof(why));
+	return view_text(why);
+}
+
+static json_t *view_vm_detail(const struct view *view)
+{
+	char detail[JUDGE_WHY_SIZE];
+
+	derived_vm_detail(view->source, view->record, detail, sizeof(detail));
+	if (!*detail)
+		view_guest_hangs(view->source, view->record, detail, sizeof(detail));
+	return view_text(detail);
+}
+
+/* The names of nodes that may run it for all that is known, and have yet to look. */
+static json_t *view_vm_not_looked(const struct view *view)
+{
+	uint64_t missing = derived_vm_not_looked(view->source, view->record);
+	json_t *names = json_array();
+
+	for (uint32_t node = 1; node <= 64; node++)
+		if (missing >> (node - 1) & 1)
+			json_array_append_new(names,
+					      view_text(derived_name(view->source->state, node)));
+	return names;
+}
+
+static const struct view_field retry_fields[] = {
+	{ "try", NUMBER, "which attempt comes next" },
+	{ "of", NUMBER, "how many there are" },
+	{ "in_ms", NUMBER, "when, from now on, about; 0: as soon as a node can take it" },
+	{ 0 },
+};
+static const struct view_table retry_table = { "Retry", NULL, retry_fields };
+
+static json_t *view_vm_retry(const struct view *view)
+{
+	struct derived_retry retry;
+	json_t *json;
+
+	if (!derived_vm_retry(view->source, view->record, &retry))
+		return json_null();
+	json = json_object();
+	view_set_number(json, "try", retry.try);
+	view_set_number(json, "of", retry.of);
+	view_set_number(json, "in_ms", retry.in_ms);
+	return json;
+}
+
+static const struct view_field protected_fields[] = {
+	{ "ok", BOOLEAN, "it is protected" },
+	{ "applies", BOOLEAN,
+	  "it should be; not if it is off and should be, or has `ha=no` or `managed=no`" },
+	{ "reason", TEXT, "if it is not, what is missing" },
+	{ "power_loss", BOOLEAN,
+	  "it is protected even if its node loses power together with its BMC" },
+	{ "power_loss_reason", TEXT, "if it is protected, but not then: why, and what to do" },
+	{ 0 },
+};
+static const struct view_table protected_table = { "Protection", NULL, protected_fields };
+
+static json_t *view_vm_protected(const struct view *view)
+{
+	char why[JUDGE_WHY_SIZE];
+	enum protection protection = protect_judge(view->source, view->record, why, sizeof(why));
+	json_t *json = json_object();
+
+	view_set_bool(json, "ok", protection == PROTECTED);
+	view_set_bool(json, "applies", protection != PROTECTION_EXEMPT);
+	view_set_text(json, "reason", why);
+	view_set_bool(json, "power_loss",
+		      protection == PROTECTED &&
+			      power_loss_is_covered(view->source, view->record, why, sizeof(why)));
+	view_set_text(json, "power_loss_reason", protection == PROTECTED ? why : "");
+	return json;
+}
+
+static void warn_of_snapshots(const struct view *view, json_t *list)
+{
+	enum { DAY_MS = 86400000 };
+	const Wire__Vm *vm = view->record;
+	const Wire__VmSnapshot *oldest = vm->n_snapshots ? vm->snapshots[0] : NULL;
+	const Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
+	uint64_t now_ms = view->source->wall_ms;
+	_cleanup_(freep) char *text = NULL;
+
+	if (vm->disk_move && vm->disk_move->stalled)
+		text = mem_printf(MSG_DISK_MOVE_STALLED, vm->disk_move->target, vm->name, vm->name,
+				  vm->name);
+	else if (unfinished && unfinished->stalled)
+		text = mem_printf(MSG_SNAPSHOT_STALLED, unfinished->name, unfinished->text);
+	else if (unfinished && !snapshots_are_busy(vm))
+		text = mem_printf(MSG_SNAPSHOT_UNFINISHED, unfinished->name, vm->name, vm->name,
+				  unfinished->name);
+	else if (oldest && now_ms >= oldest->at_ms + SNAPSHOTS_OLD_DAYS * (uint64_t)DAY_MS)
+		text = mem_printf(MSG_SNAPSHOT_OLD, oldest->name, vm->name,
+				  (int)((now_ms - oldest->at_ms) / DAY_MS));
+	if (text)
+		json_array_append_new(list, view_text(text));
+}
+
+static json_t *view_vm_warnings(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Vm *vm = view->record;
+	_cleanup_(buf_free) struct buf size = { 0 }, namesake = { 0 };
+	json_t *list = json_array();
+
+	if (vm->essence && derived_size(state, vm->name, vm->essence, &size) < 0)
+		json_array_append_new(list, view_text(buf_str(&size)));
+	for (size_t i = 0; i < PROTECT_ADVICES; i++) {
+		_cleanup_(buf_free) struct buf text = { 0 };
+
+		if (protect_advise(state, vm, i, &text))
+			json_array_append_new(list, view_text(buf_str(&text)));
+	}
+	vm_faults_warn(state, vm, list);
+	if (affinity_warn_of_namesake(state, vm, &namesake))
+		json_array_append_new(list, view_text(buf_str(&namesake)));
+	view_carry_warn(view, list);
+	warn_of_snapshots(view, list);
+	view_backup_warn(view->source, vm, list);
+	view_site_warn(view->source, vm, list);
+	return list;
+}
+
+static json_t *view_vm_not_live(const struct view *view)
+{
+	_cleanup_(buf_free) struct buf obstacle = { 0 };
+
+	live_obstacle(view->source, view->record, &obstacle);
+	return view_text(buf_str(&obstacle));
+}
+
+static json_t *view_vm_not_startable(const struct view *view)
+{
+	char why[JUDGE_WHY_SIZE];
+
+	return view_text(
+		vm_faults_stop_restart(view->source->state, view->record, why, sizeof(why)) ? why
+											    : "");
+}
+
+static json_t *view_vm_move_empties(const struct view *view)
+{
+	_cleanup_(buf_free) struct buf drives = { 0 };
+
+	judge_say_emptied(view->source->state, view->record, &drives);
+	return view_text(buf_str(&drives));
+}
+
+static const struct view_field load_fields[] = {
+	{ "vm", NUMBER, "its id" },
+	{ "cpu", NUMBER, "average use, in thousandths of a processor" },
+	{ "peak", NUMBER, "highest use, in thousandths of a processor" },
+	{ "wait", NUMBER,
+	  "thousandths of the time in which its virtual CPUs waited for a processor" },
+	{ "resident_mib", NUMBER, "memory that QEMU uses, with its own" },
+	{ "balloon_mib", NUMBER, "memory that its balloon leaves it; 0: all" },
+	{ "read_kib_s", NUMBER, "read from its disks, in KiB/s" },
+	{ "written_kib_s", NUMBER, "written to its disks, in KiB/s" },
+	{ "received_kib_s", NUMBER, "received by its network cards, in KiB/s" },
+	{ "sent_kib_s", NUMBER, "sent by its network cards, in KiB/s" },
+	{ 0 },
+};
+static const struct view_table load_table = { "Load of a VM", &wire__guest_load__descriptor,
+					      load_fields };
+
+static json_t *view_vm_load(const struct view *view)
+{
+	const struct vm_load *load = derived_vm_load(view->source, view->record);
+
+	return view_part(&load_table, view, load ? load->told : NULL);
+}
+
+/* ---------------------------------------------------------------- what it has */
+
+static const struct view_field disk_fields[] = {
+	{ "target", TEXT, "its name in the guest, such as `vda`" },
+	{ "source", TEXT, "its path, or the name of a network disk" },
+	{ "format", TEXT, "`raw`, `qcow2`, …" },
+	{ "kind", TEXT, "`file`, `block`, `network`, …" },
+	{ "cache", TEXT, "its cache mode, such as `none`; `\"\"`: QEMU's default" },
+	{ "readonly", BOOLEAN, "the guest cannot write to it" },
+	{ "cdrom", BOOLEAN, "it is a CD drive" },
+	{ "shareable", BOOLEAN, "other VMs may use it at the same time" },
+	{ "optional", BOOLEAN, "the VM starts without it where it is missing" },
+	{ "chain", TEXTS, "its backing files, the nearest first" },
+	{ 0 },
+};
+static const struct view_table disk_table = { "Disk", &wire__disk__descriptor, disk_fields };
+
+static const struct view_field nic_fields[] = {
+	{ "kind", TEXT, "`bridge`, `network`, `user`, …" },
+	{ "source", TEXT, "the name of the bridge or network" },
+	{ "mac", TEXT, "its MAC address" },
+	{ "model", TEXT, "its model, such as `virtio`" },
+	{ "vlan", NUMBER, "its VLAN on that bridge; 0: none" },
+	{ 0 },
+};
+static const struct view_table nic_table = { "Network card", &wire__nic__descriptor, nic_fields };
+
+static const struct view_field essence_fields[] = {
+	{ "memory_mib", NUMBER, "its memory at most" },
+	{ "memory_now_mib", NUMBER, "its memory at the start, or at present; 0: all" },
+	{ "page_mib", NUMBER, "the size of the huge pages that it needs; 0: none" },
+	{ "vcpus", NUMBER, "its virtual CPUs at most" },
+	{ "vcpus_now", NUMBER, "its virtual CPUs at the start, or at present; 0: all" },
+	{ "disks", OBJECTS, "its disks", .of = &disk_table },
+	{ "nics", OBJECTS, "its network cards", .of = &nic_table },
+	{ "devices", TEXTS, "its other devices, a line for each" },
+	{ "virt_type", TEXT, "`kvm` or `qemu`" },
+	{ "machine", TEXT, "its machine type" },
+	{ "cpu", TEXT, "the CPU that its definition asks for, a model or a mode; `\"\"`: any" },
+	{ "emulator", TEXT, "the path of QEMU; `\"\"`: the node's" },
+	{ "loader", TEXT, "its firmware file; `\"\"`: libvirt chooses, or it has none" },
+	{ "nvram_template", TEXT, "the file from which its firmware variables are made" },
+	{ "local_state", TEXTS, "files with firmware variables or a TPM that only one node has" },
+	{ "state", TEXTS, "such files on volumes" },
+	{ "digest", ID, "changes with any of these fields" },
+	{ 0 },
+};
+static const struct view_table essence_table = { "Hardware", &wire__essence__descriptor,
+						 essence_fields };
+
+static const struct view_field size_fields[] = {
+	{ "memory_mib", NUMBER, "its memory at most" },
+	{ "vcpus", NUMBER, "its virtual CPUs at most" },
+	{ "memory_now_mib", NUMBER, "its memory at the start, or at present" },
+	{ "vcpus_now", NUMBER, "its virtual CPUs at the start, or at present" },
+	{ 0 },
+};
+static const struct view_table size_table = { "Size", NULL, size_fields };
+
+static json_t *view_vm_size(const Wire__Essence *essence)
+{
+	static const Wire__Essence nothing = WIRE__ESSENCE__INIT;
+	json_t *json = json_object();
+
+	essence = essence ? essence : &nothing;
+	view_set_number(json, "memory_mib", essence->memory_mib);
+	view_set_number(json, "vcpus", essence->vcpus);
+	view_set_number(json, "memory_now_mib",
+			essence->memory_now_mib ? essence->memory_now_mib : essence->memory_mib);
+	view_set_number(json, "vcpus_now",
+			essence->vcpus_now ? essence->vcpus_now : essence->vcpus);
+	return json;
+}
+
+static json_t *view_vm_in_force(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+
+	return view_vm_size(derived_vm_at_rest(vm) || !vm->live ? vm->essence : vm->live);
+}
+
+static json_t *view_vm_at_next_start(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+
+	return view_vm_size(vm->essence);
+}
+
+static json_t *view_vm_pending(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+	char text[DIFFERENCE_SIZE] = "";
+
+	if (vm->pending_restart && vm->live && vm->essence)
+		domain_essence_diff(vm->live, vm->essence, text, sizeof(text));
+	return view_text(text);
+}
+
+static json_t *view_vm_change(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+
+	return view_text(vm->change ? vm->change->text : "");
+}
+
+static json_t *view_vm_cpu(const struct view *view)
+{
+	return view_text(cpu_mode_word(view->record));
+}
+
+static json_t *view_vm_tags(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+	_cleanup_(freep) char *copy = mem_strdup(vm->tags);
+	char *rest = *copy ? copy : NULL;
+	json_t *tags = json_array();
+
+	while (rest)
+		json_array_append_new(tags, view_text(strsep(&rest, ",")));
+	return tags;
+}
+
+/* By name: ids mean nothing to a reader. */
+static json_t *view_vm_after(const struct view *view)
+{
+	const Wire__Vm *vm = view->record;
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < vm->n_after; i++) {
+		const Wire__Vm *other = state_vm(view->source->state, vm->after[i]);
+
+		if (other)
+			json_array_append_new(names, view_text(other->name));
+	}
+	return names;
+}
+
+static const struct view_field needs_fields[] = {
+	{ "cpu_vendor", TEXT, "`Intel`, `AMD` or `Hygon`" },
+	{ "cpu_model", TEXT, "the processor model that it has" },
+	{ "cpu_features", TEXT, "the processor features that it has seen" },
+	{ "machine", TEXT, "its machine type" },
+	{ 0 },
+};
+static const struct view_table needs_table = { "Needs", &wire__needs__descriptor, needs_fields };
+
+static const struct view_field layer_fields[] = {
+	{ "target", TEXT, "the disk" },
+	{ "below", TEXT, "its image as it was then" },
+	{ "format", TEXT, "the format of that" },
+	{ "top", TEXT, "the qcow2 image with what was written after it, until the next snapshot" },
+	{ 0 },
+};
+static const struct view_table layer_table = { "Layer of a snapshot",
+					       &wire__snapshot_layer__descriptor, layer_fields };
+
+static const struct view_field disk_move_fields[] = {
+	{ "target", TEXT, "the disk" },
+	{ "state", WORD, "whether it is being copied, or the definition has the new image" },
+	{ "from", TEXT, "the old image" },
+	{ "to", TEXT, "the new one" },
+	{ "format", TEXT, "the format of that" },
+	{ "rate", NUMBER, "the limit of the copy, in bytes per second; 0: none" },
+	{ "stalled", BOOLEAN, "libvirt has lost track of it, until the VM is stopped" },
+	{ 0 },
+};
+static const struct view_table disk_move_table = { "Move of a disk", &wire__disk_move__descriptor,
+						   disk_move_fields };
+
+static const struct view_field snapshot_fields[] = {
+	{ "id", NUMBER, "its number; a younger one has a higher one" },
+	{ "name", TEXT, "its name" },
+	{ "state", WORD, "whether it is ready, being taken, or being removed" },
+	{ "stalled", BOOLEAN, "the work on it waits for a start, or for the same command again" },
+	{ "partly_merged", BOOLEAN, "a removal may have merged a part, so it allows no revert" },
+	{ "text", TEXT, "why it is stalled, or what else should be known of it" },
+	{ "at_ms", NUMBER, "when it was taken" },
+	{ "who", TEXT, "by whom" },
+	{ "backup", NUMBER, "the job of the backup that it is for; 0: none" },
+	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
+	{ "image", TEXT, "the file with its memory; `\"\"`: it has none" },
+	{ "definition", TEXT, "the file with the VM's definition of then" },
+	{ "variables", TEXT, "the file with its variables of UEFI; `\"\"`: it has none" },
+	{ "layers", OBJECTS, "its images", .of = &layer_table },
+	{ 0 },
+};
+static const struct view_table snapshot_table = { "Snapshot", &wire__vm_snapshot__descriptor,
+						  snapshot_fields };
+
+static const struct view_field queued_fields[] = {
+	{ "to", NUMBER, "the id of the node that it goes to; 0: not chosen yet" },
+	{ "how", WORD, "while it runs, or saved and restored" },
+	{ "drain", BOOLEAN, "because its node is drained" },
+	{ "with_disks", BOOLEAN, "its local disks go with it" },
+	{ 0 },
+};
+static const struct view_table queued_table = { "Queued migration", &wire__vm__queued__descriptor,
+						queued_fields };
+
+static const struct view_field relieved_fields[] = {
+	{ "moved_ms", NUMBER, "when, by the cluster's clock" },
+	{ "times", NUMBER, "how often" },
+	{ "left", NUMBER, "the nodes that it left, as bits" },
+	{ 0 },
+};
+static const struct view_table relieved_table = { "Relieved", &wire__relieved__descriptor,
+						  relieved_fields };
+
+static const struct view_field holder_fields[] = {
+	{ "node", NUMBER, "the id of the node" },
+	{ "incarnation", NUMBER, "the life of the node (its `incarnation`)" },
+	{ 0 },
+};
+static const struct view_table holder_table = { "Holder", &wire__holder__descriptor,
+						holder_fields };
+
+/* ---------------------------------------------------------------- VM */
+
+static const struct view_field vm_fields[] = {
+	{ "id", NUMBER, "its number, which no other VM ever gets" },
+	{ "name", TEXT, "its name" },
+	{ "uuid", TEXT, "its uuid" },
+	{ "former_names", TEXTS, "its first name and the last ones, if it was renamed" },
+	{ "tags", TEXTS, "its tags, sorted", view_vm_tags },
+	{ "notes", TEXT, "what administrators have noted" },
+	{ "state", TEXT,
+	  "`stopped`, `starting`, `running`, `paused`, `stopping`, `migrating`, `saving`, `saved`, "
+	  "`restoring`, `failed` or `unknown`",
+	  view_vm_state },
+	{ "why", TEXT, "if the state is `unknown`, why, and what to do", view_vm_why },
+	{ "detail", TEXT, "why it is not as it should be, or what it waits for", view_vm_detail },
+	{ "last_known", TEXT, "without quorum the last known state, else `\"\"`",
+	  view_vm_last_known },
+	VIEW_AS_OF,
+	{ "phase", WORD, "what the cluster does with it: the state in finer steps" },
+	{ "since_ms", NUMBER, "when that phase began" },
+	{ "op", NUMBER, "the id of its operation in progress; 0: none" },
+	{ "owner", NUMBER, "the id of the node that may run it; 0: none" },
+	{ "owner_name", NODE_NAME, "that node's name", .from = "owner" },
+	{ "from", NUMBER, "during a migration the id of the node that it leaves" },
+	{ "from_name", NODE_NAME, "that node's name", .from = "from" },
+	{ "to", NUMBER, "during a migration the id of the node that it goes to" },
+	{ "to_name", NODE_NAME, "that node's name", .from = "to" },
+	{ "queued", OBJECT, "a migration that waits for its turn; else `null`",
+	  .of = &queued_table },
+	{ "carries", OBJECTS, "its migrations with local disks, until one copy of these is left",
+	  .of = &view_carry_table },
+	{ "seen", WORD, "what its owner sees: no guest, a running one, or a paused one" },
+	{ "seen_reason", TEXT,
+	  "why the guest is paused, such as `ioerror`, `asleep` or `crashed`" },
+	{ "freeze", WORD,
+	  "its file systems; the guest has not confirmed a thaw, or another tool keeps it frozen" },
+	{ "is_ready", BOOLEAN, "since its last start it was found ready" },
+	{ "trouble", OBJECT, "whether its guest hangs, and how far `on_hang` is used up",
+	  view_vm_trouble, &view_trouble_table },
+	{ "guest", OBJECT, "what its guest says of itself, which may be a lie; `null`: nothing",
+	  view_vm_guest, &view_guest_table },
+	{ "tries", NUMBER, "how often it failed since it last ran for long" },
+	{ "retry", OBJECT, "the next start after a failed one; else `null`", view_vm_retry,
+	  &retry_table },
+	{ "not_looked", TEXTS,
+	  "names of nodes that must still check whether it already runs there, before it can start",
+	  view_vm_not_looked },
+	{ "protected", OBJECT, "whether it would start elsewhere if its node failed now",
+	  view_vm_protected, &protected_table },
+	{ "warnings", TEXTS, "sentences about its size, disks and labels that need attention",
+	  view_vm_warnings },
+	{ "not_live", TEXT, "what may prevent a live migration, and what to do", view_vm_not_live },
+	{ "not_startable", TEXT, "the missing file that would keep it from starting again",
+	  view_vm_not_startable },
+	{ "move_empties", TEXT, "the missing CD images whose drives a move would empty",
+	  view_vm_move_empties },
+	{ "load", OBJECT, "what it uses, by the last report; `null`: unknown", view_vm_load,
+	  &load_table },
+	{ "wanted", WORD, "what it should be" },
+	{ "unmanaged", BOOLEAN, "the cluster leaves it alone (`managed=no`)" },
+	{ "is_template", BOOLEAN, "it never starts, and clones are made of it (`template=yes`)" },
+	{ "no_ha", BOOLEAN, "it never starts on another node (`ha=no`)" },
+	{ "priority", WORD, "which VMs start first, and which give way" },
+	{ "possible_owners", NUMBERS, "ids of the nodes that may run it (`owners`); empty: all" },
+	{ "preferred_owners", NUMBERS, "ids of the nodes that it prefers (`prefer`), best first" },
+	{ "is_windows", BOOLEAN, "no time limit switches it off (`os=windows`)" },
+	{ "overdue", BOOLEAN, "it is a Windows that has not shut down in its time" },
+	{ "stop_timeout_s", NUMBER,
+	  "time to shut down before it is switched off; 0: `vm.stop_timeout_s`" },
+	{ "restart_on_shutdown", BOOLEAN,
+	  "it starts again if its guest shuts itself down (`on_guest_shutdown=restart`)" },
+	{ "cold_start_on_lost_save", BOOLEAN, "it boots if no node restores its memory" },
+	{ "on_hang", TEXT, "what is done when its guest hangs, such as `tell,capture,reset`",
+	  view_vm_on_hang },
+	{ "hang_timeout_s", NUMBER, "its guest hangs if its guest agent is silent for so long",
+	  view_vm_hang_timeout },
+	{ "cpu", TEXT, "the CPU that it gets at its next start, also if that is not set",
+	  view_vm_cpu },
+	{ "max_blackout_ms", NUMBER,
+	  "longest pause at the end of a live migration (`downtime`); 0: the setting" },
+	{ "max_move_s", NUMBER,
+	  "longest duration of a live migration (`migration_timeout`); 0: the setting" },
+	{ "postcopy_if_needed", BOOLEAN, "where these two allow no pre-copy, post-copy is used" },
+	{ "quick_if_needed", BOOLEAN,
+	  "where these two allow no live migration, it is saved and restored" },
+	{ "drain", WORD, "how it leaves a node that is drained" },
+	{ "no_balance", BOOLEAN, "it is not moved off a busy node (`balance=no`)" },
+	{ "no_protect_network", BOOLEAN, "nor off a bridge without uplink (`protect_network=no`)" },
+	{ "apart", TEXT, "it never shares a node with a VM that has one of these labels here" },
+	{ "spread", TEXT, "the same, if there is room" },
+	{ "together", TEXT, "it always shares a node with the VMs that have these labels here" },
+	{ "near", TEXT, "the same, if there is room" },
+	{ "after", TEXTS, "names of VMs that must be ready before it starts", view_vm_after },
+	{ "ready", TEXT,
+	  "when it is ready: `\"\"` once it runs, `agent`, `delay:30s`, `tcp:ADDRESS:PORT`" },
+	{ "xml", TEXT, "its definition; only in the answer to `vm`", view_added },
+	{ "essence", OBJECT, "the hardware that its definition has", .of = &essence_table },
+	{ "live", OBJECT, "the hardware that it runs with, if that differs; else `null`",
+	  .of = &essence_table },
+	{ "pending_restart", BOOLEAN, "a change of its definition waits for its next start" },
+	{ "pending", TEXT, "what its next start will change", view_vm_pending },
+	{ "in_force", OBJECT, "its size at present", view_vm_in_force, &size_table },
+	{ "at_next_start", OBJECT, "its size from its next start on", view_vm_at_next_start,
+	  &size_table },
+	{ "change", TEXT, "what a hardware change in progress will lead to; else `\"\"`",
+	  view_vm_change },
+	{ "changed_outside", TEXT, "what other tools have changed of it; `\"\"`: nothing" },
+	{ "image", TEXT, "the file with its saved memory" },
+	{ "snapshots", OBJECTS, "its snapshots, the oldest first", .of = &snapshot_table },
+	{ "backup", OBJECT, "when and where it is backed up; `null`: it never was",
+	  .of = &view_backup_table },
+	{ "site", OBJECT, "its replicas, and whose it is; `null`: it has none",
+	  .of = &view_site_table },
+	{ "disk_move", OBJECT, "the disk that is being moved; `null`: none",
+	  .of = &disk_move_table },
+	{ "unused", TEXTS, "files of former snapshots and moves that its next start deletes" },
+	{ "parked", BOOLEAN,
+	  "it is started only for work on snapshots, and its guest does not run" },
+	{ "needs", OBJECT,
+	  "what a node must have to go on with it as it runs; `null`: unknown, or it is off",
+	  .of = &needs_table },
+	{ "last_node", NUMBER, "the id of the node where it last ran or failed" },
+	{ "generation", NUMBER, "grows whenever a node gets the right to run it" },
+	{ 0 },
+};
+static const struct view_field vm_internal[] = {
+	{ "maybe", OBJECTS, "the nodes that may still have a process of it", .of = &holder_table },
+	{ "force", BOOLEAN, "it is being switched off without a shutdown" },
+	{ "cancel", BOOLEAN, "its migration or save is being cancelled" },
+	{ "tried_nodes", NUMBER, "the nodes where it failed since it last ran for long, as bits" },
+	{ "unpause", BOOLEAN, "it is being resumed" },
+	{ "action", WORD, "what its owner is to do with it" },
+	{ "action_op", NUMBER, "the operation of that" },
+	{ "chain_accepted", TEXT, "digest of the backing files that an administrator accepted" },
+	{ "chain_last", TEXT, "digest of the backing files with which it last ran" },
+	{ "chain_seen", TEXT, "digest of the backing files for which a start was refused" },
+	{ "look", NUMBER, "the log entry since which nodes check whether it runs there" },
+	{ "looked", NUMBER, "the nodes that have checked, as bits" },
+	{ "looked_at", NUMBER, "the log entry of the last such report" },
+	{ "vouched", NUMBER,
+	  "the nodes that had it and are off only by an administrator's word, as bits" },
+	{ "away_from", NUMBER, "the id of the node that was drained of it" },
+	{ "called_back", BOOLEAN, "it goes back there when its present migration has ended" },
+	{ "relieved", OBJECT, "when it was last moved off a busy node", .of = &relieved_table },
+	{ "begun_ms", NUMBER, "when its turn to start came, by the cluster's clock" },
+	{ "start_ms", NUMBER, "when it last started, by the cluster's clock" },
+	{ "hurried", BOOLEAN, "its start waits for no other VM" },
+	{ 0 },
+};
+const struct view_table view_vm = { "VM", &wire__vm__descriptor, vm_fields, vm_internal };

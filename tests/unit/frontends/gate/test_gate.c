@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests what the gate decides without a daemon: routes, command lines and limits. */
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "frontends/gate/commands.h"
+#include "frontends/gate/routes.h"
+#include "frontends/gate/stamp.h"
+#include "tests/unit/unit.h"
+
+DEFINE_CLEANUP(struct call *, call_free);
+
+/* JSON is written with ' here. */
+static json_t *parse(const char *text)
+{
+	_cleanup_(buf_free) struct buf json = { 0 };
+
+	for (; *text; text++)
+		buf_append_byte(&json, *text == '\'' ? '"' : (uint8_t)*text);
+	return json_loads(buf_str(&json), 0, NULL);
+}
+
+static void test_routes(void)
+{
+	static const struct {
+		unsigned status;
+		const char *method, *path, *query, *body;
+	} cases[] = {
+		{ 200, "GET", "/v1/vms", "{'brief': '1', 'node': '1'}" },
+		{ 200, "POST", "/v1/vms/a/stop", "{'wait': '3600'}", "{\"force\": true}" },
+		{ 200, "POST", "/v1/commands/vm/disk/add" },
+		{ 404, "GET", "/v1/vms/" },
+		{ 404, "GET", "/v1/vms/a/screen" },
+		{ 404, "POST", "/v1/vms/a/b/stop" },
+		{ 405, "GET", "/v1/vms/a/stop" },
+		{ 200, "HEAD", "/healthz" },
+		{ 405, "HEAD", "/v1/vms/a/stop" },
+		{ 204, "OPTIONS", "/v1/vms/a" },
+		{ 404, "OPTIONS", "/v1/none" },
+		{ 400, "GET", "/v1/vms/\xff" },
+		{ 400, "GET", "/v1/vms", "{'do': 'login'}" },
+		{ 400, "DELETE", "/v1/vms/a", "{'plan': ''}" },
+		{ 400, "DELETE", "/v1/vms/a", "{'wait': '3601'}" },
+		{ 400, "DELETE", "/v1/vms/a", "{'wait': '-1'}" },
+		{ 400, "POST", "/v1/vms/a/stop", NULL, "{\"name\": \"b\"}" },
+		{ 400, "POST", "/v1/vms/a/stop", NULL, "{\"force\": 1}" },
+		{ 400, "POST", "/v1/vms/a/stop", NULL, "[]" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(call_freep) struct call *call = call_new();
+		json_auto_t *query = parse(cases[i].query ?: "{}");
+
+		call->method = cases[i].method;
+		call->path = cases[i].path;
+		json_object_update(call->query, query);
+		buf_append_str(&call->input, cases[i].body ?: "");
+		if (gate_route_find(call) == 0)
+			gate_route_read(call);
+		call_finish(call);
+		CU_ASSERT_EQUAL(call->status, cases[i].status);
+	}
+}
+
+static void test_key_is_needed(void)
+{
+	for (const struct route *route = gate_routes; route->method; route++) {
+		_cleanup_(call_freep) struct call *call = call_new();
+
+		if (strcmp(route->path, "/healthz") == 0)
+			continue;
+		call->method = route->method;
+		call->path = route->path;
+		gate_serve(call);
+		CU_ASSERT_EQUAL(call->status, 401);
+	}
+}
+
+static void test_command_line(void)
+{
+	static const struct {
+		const char *body, *line;
+		bool plan;
+	} cases[] = {
+		{ "{'args': ['--yes']}", "['vm', 'add', '--', '--yes']" },
+		{ "{'options': {'set': ['a=1', '-b'], 'stopped': false, 'no-wait': true}}",
+		  "['vm', 'add', '--set=a=1', '--set=-b', '--no-wait', '--']" },
+		{ "{'options': {'socket': 'x'}}" },
+		{ "{'options': {'stopped': 'no'}}" },
+		{ "{'options': {'set': [1]}}" },
+		{ "{'args': [null]}" },
+		{ "{}", NULL, true }, /* without --plan it would be carried out */
+	};
+	json_auto_t *command = parse("{'words': 'vm add', 'changes': true, 'options': [{'name': "
+				     "'set', 'value': 'K', 'repeats': true}, "
+				     "{'name': 'stopped'}]}");
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(call_freep) struct call *call = call_new();
+		json_auto_t *expected = parse(cases[i].line ?: ""), *line = NULL;
+
+		call->body = parse(cases[i].body);
+		call->plan = cases[i].plan;
+		line = gate_command_line(call, command);
+		CU_ASSERT(expected ? json_equal(line, expected) : !line && call->error);
+	}
+}
+
+static void test_stamp(void)
+{
+	const char *text = "<domain><name>a</name></domain>";
+	_cleanup_(freep) char *once = gate_stamp_add(text, "a"), *twice = gate_stamp_add(once, "a");
+
+	CU_ASSERT_TRUE(gate_stamp_matches(once, text));
+	CU_ASSERT_TRUE(gate_stamp_matches(twice, once));
+	CU_ASSERT_FALSE(gate_stamp_matches(twice, text));
+	CU_ASSERT_PTR_NULL(gate_stamp_add(text, "b"));
+	CU_ASSERT_PTR_NULL(gate_stamp_add("<", "a"));
+}
+
+static void test_wrong_keys(void)
+{
+	for (int i = 0; i < GATE_WRONG_KEYS_MAX; i++) {
+		CU_ASSERT_FALSE(gate_wrong_key_bars("192.0.2.1", 0));
+		gate_wrong_key_note("192.0.2.1", 0);
+	}
+	CU_ASSERT_TRUE(gate_wrong_key_bars("192.0.2.1", GATE_WRONG_KEYS_MS - 1));
+	CU_ASSERT_FALSE(gate_wrong_key_bars("192.0.2.2", 0));
+	gate_wrong_key_note("192.0.2.1", GATE_WRONG_KEYS_MS);
+	CU_ASSERT_FALSE(gate_wrong_key_bars("192.0.2.1", GATE_WRONG_KEYS_MS));
+}
+
+static void test_places(void)
+{
+	for (int i = 0; i < GATE_PLACES; i++)
+		CU_ASSERT_TRUE(gate_place_take(GATE_STREAM, 0));
+	CU_ASSERT_FALSE(gate_place_take(GATE_STREAM, 1));
+	for (int i = 0; i < GATE_PLACES; i++)
+		CU_ASSERT_EQUAL(gate_place_take(GATE_SLOW_READER, 0), i < GATE_SLOW_READER_PLACES);
+	CU_ASSERT_TRUE(gate_place_take(GATE_SLOW, 0));
+	gate_place_leave(GATE_STREAM);
+	CU_ASSERT_TRUE(gate_place_take(GATE_STREAM, 0));
+}
+
+static void test_arrival(void)
+{
+	int pair[2];
+	char byte;
+
+	CU_ASSERT_FATAL(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair) == 0);
+	gate_arrival_expect(pair[0], 100);
+	gate_arrival_enforce(99);
+	gate_arrival_expect(pair[0], 0);
+	gate_arrival_enforce(100);
+	CU_ASSERT_EQUAL(read(pair[1], &byte, 1), -1);
+	gate_arrival_expect(pair[0], 200);
+	gate_arrival_enforce(200);
+	CU_ASSERT_EQUAL(read(pair[1], &byte, 1), 0);
+	close(pair[0]);
+	close(pair[1]);
+}
+
+UNIT_MAIN("gate", { "routes", test_routes }, { "key is needed", test_key_is_needed },
+	  { "command line", test_command_line }, { "wrong keys", test_wrong_keys },
+	  { "places", test_places }, { "arrival", test_arrival }, { "stamp", test_stamp })
