@@ -340,6 +340,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/import/admission_private.h \
 	%D%/vm/console.c \
 	%D%/vm/console.h \
+	%D%/vm/definition.c \
 	%D%/vm/definition.h \
 	%D%/vm/discard.c \
 	%D%/vm/discard.h \
