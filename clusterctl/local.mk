@@ -494,4 +494,3 @@ tests_unit_clusterctl_cmd_test_replica_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=conf_o
 checkers += %D%/completion/check
 
 dist_pkglibexec_SCRIPTS = %D%/maintain/clusterd-apt
-dist_doc_DATA += doc/maintenance.md

@@ -34,11 +34,11 @@ dist_doc_DATA += %D%/architecture.md %D%/coming-from.md %D%/first-cluster.md %D%
 dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
 dist_doc_DATA += %D%/guest-states.md
 dist_doc_DATA += %D%/second-site.md %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
-dist_doc_DATA += %D%/burnt-down.md
+dist_doc_DATA += %D%/disaster-recovery.md
 dist_doc_DATA += %D%/failover.md
 dist_doc_DATA += %D%/large-clusters.md
-dist_doc_DATA += %D%/recovery.md %D%/snapshot.md %D%/storage.md %D%/timing.md %D%/troubleshooting.md %D%/validate.md
-dist_doc_DATA += %D%/vault.md
+dist_doc_DATA += %D%/recovery.md %D%/planning.md %D%/storage.md %D%/self-fencing.md %D%/troubleshooting.md %D%/validate.md
+dist_doc_DATA += %D%/vault.md %D%/api.md %D%/console.md %D%/maintenance.md %D%/monitoring.md
 doc_DATA = %D%/clusterd.conf
 man_MANS = $(man_pages)
 

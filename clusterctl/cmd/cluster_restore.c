@@ -141,7 +141,8 @@ static void say_next_steps(const struct rebuilding *rebuilding)
 		if (!field_is(node, "name", self))
 			ctl_say("%s is vacant: a server takes its place by clusterctl join "
 				"--replace %s", field_text(node, "name"), field_text(node, "name"));
-	ctl_say("next: add a volume, then clusterctl vm backup restore --all (burnt-down.md)");
+	ctl_say("next: add a volume, then clusterctl vm backup restore --all "
+		"(disaster-recovery.md)");
 }
 
 static int print_wanted(const struct rebuilding *rebuilding)

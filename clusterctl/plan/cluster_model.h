@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A cluster from a JSON document (doc/snapshot.md), in the form that the planner takes.
+ * A cluster from a JSON document (doc/planning.md), in the form that the planner takes.
  *
  * Everything has a name in the document and a number for the planner. The reasons that keep a VM
  * off a node become two masks, and can be asked for in words afterwards.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Makes a snapshot (doc/snapshot.md) of what the daemon tells. */
+/* Makes a snapshot (doc/planning.md) of what the daemon tells. */
 #ifndef CLUSTERCTL_PLAN_CLUSTER_MODEL_DOCUMENT_H
 #define CLUSTERCTL_PLAN_CLUSTER_MODEL_DOCUMENT_H
 

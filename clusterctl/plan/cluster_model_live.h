@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Live: the cluster as it is now, as a snapshot (doc/snapshot.md). */
+/* Live: the cluster as it is now, as a snapshot (doc/planning.md). */
 #ifndef CLUSTERCTL_PLAN_CLUSTER_MODEL_LIVE_H
 #define CLUSTERCTL_PLAN_CLUSTER_MODEL_LIVE_H
 

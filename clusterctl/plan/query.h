@@ -59,7 +59,7 @@ json_t *plan_query_broken(const struct cluster_model *snapshot);
  */
 json_t *plan_query_stayers(struct cluster_model *snapshot, const char *node, bool shutdown);
 
-/* As doc/snapshot.md says, but for peak_kib. */
+/* As doc/planning.md says, but for peak_kib. */
 json_t *plan_query_json(const struct cluster_model *snapshot, const struct plan_query *planning);
 
 /* Adds that: the most memory that it needs at once. Plans it once more to see it. */

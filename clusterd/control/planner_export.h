@@ -3,7 +3,7 @@
 #define CLUSTERD_CONTROL_PLANNER_EXPORT_H
 
 /*
- * Nodes and VMs as a snapshot has them (doc/snapshot.md), from which clusterctl plans without
+ * Nodes and VMs as a snapshot has them (doc/planning.md), from which clusterctl plans without
  * asking again. Pure functions of the state, as all views are.
  */
 

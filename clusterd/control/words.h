@@ -13,7 +13,7 @@
 
 void words_show(json_t *json);
 
-/* The sentences alone, for a document that has no other fields than doc/snapshot.md says. */
+/* The sentences alone, for a document that has no other fields than doc/planning.md says. */
 void words_only(json_t *json);
 
 /* Has what a client sends the marks of a message in it? Only the daemon makes those. */

@@ -57,7 +57,6 @@ dist_console_views_DATA = \
 	%D%/views/vms.js \
 	%D%/views/volumes.js
 
-dist_doc_DATA += doc/console.md
 picturesdir = $(docdir)/pictures
 dist_pictures_DATA = doc/pictures/console-overview.png doc/pictures/console-move.png doc/pictures/console-incident.png
 

@@ -43,7 +43,6 @@ systemdsystemunit_DATA += %D%/clusterd-gate.service
 endif
 dist_sysusers_DATA += %D%/sysusers.d/clusterd-gate.conf
 man8_MANS = doc/clusterd-gate.8
-dist_doc_DATA += doc/api.md
 
 EXTRA_DIST += %D%/README.md $(gate_filled:=.in)
 CLEANFILES += $(gate_filled)

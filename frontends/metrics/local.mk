@@ -20,7 +20,6 @@ systemdsystemunit_DATA += %D%/clusterd-metrics.service
 endif
 monitoringdir = $(pkgdatadir)/monitoring
 dist_monitoring_DATA = %D%/alerts.yml %D%/dashboard.json
-dist_doc_DATA += doc/monitoring.md
 
 EXTRA_DIST += %D%/README.md %D%/clusterd-metrics.service.in \
 	tests/unit/frontends/metrics/quoted_json.h tests/unit/frontends/metrics/test_alerts.yml

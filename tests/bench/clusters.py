@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clusters that are made up, the same for the same seed: as snapshots of clusterctl (doc/snapshot.md)."""
+"""Clusters that are made up, the same for the same seed: as snapshots of clusterctl (doc/planning.md)."""
 
 import json
 import random

@@ -347,7 +347,7 @@ void apply_power_test_unheard(struct apply *apply, uint32_t executor)
 	}
 }
 
-/* Corosync misses a node later the more of them there are (doc/timing.md). */
+/* Corosync misses a node later the more of them there are (doc/self-fencing.md). */
 static uint64_t missed_within_ms(const struct state *state)
 {
 	return 10000 + 1500 * state_count(state, WIRE__TABLE__TABLE_NODE);

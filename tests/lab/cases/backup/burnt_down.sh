@@ -1,12 +1,12 @@
 # shellcheck shell=bash disable=SC2154
-# all nodes and the VMs' volume are destroyed, and the commands of doc/burnt-down.md bring all back on fewer servers
+# all nodes and the VMs' volume are destroyed, and the commands of doc/disaster-recovery.md bring all back on fewer servers
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh --create
 # limit: 900
 . "$lab_home/lib/steps.sh"
 . "$lab_home/lib/backups.sh"
-guide=$lab_home/../../doc/burnt-down.md
+guide=$lab_home/../../doc/disaster-recovery.md
 passphrase='five words make a passphrase' new_address=10.77.0.101 token=''
 cluster=$({ ctl status --json || true; } | field 'd["cluster"]["name"]')
 typed_lines=$scratch/typed
