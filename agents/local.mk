@@ -237,11 +237,13 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-volume
 pkglibexec_PROGRAMS += %D%/clusterd-libvirt-repair
 %C%_clusterd_libvirt_repair_SOURCES = %D%/repair/main.c
 %C%_clusterd_libvirt_repair_LDADD = migrate/libvirt/libmigratelibvirt.a lib/process/libprocess.a \
+	lib/file/libfile.a \
 	lib/base/libbase.a $(JANSSON_LIBS) $(LIBXML_LIBS) -lpthread
 
 pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence
 %C%_clusterd_dlm_fence_SOURCES = %D%/dlm/main.c
 %C%_clusterd_dlm_fence_LDADD = %D%/libagents.a csv/driver/libcsvdriver.a lib/process/libprocess.a \
+	lib/file/libfile.a \
 	lib/conf/libconf.a lib/wire/libwire.a lib/base/libbase.a $(CFG_LIBS) $(JANSSON_LIBS) $(INIH_LIBS)
 
 # Built, so that it is beside the agents in a build directory, too.

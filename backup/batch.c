@@ -7,6 +7,7 @@
 #include "backup/chain.h"
 #include "backup/remove.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 #define NONE SIZE_MAX
 
@@ -82,7 +83,7 @@ static int join_all(const struct backup_catalogue *catalogue, const struct fate 
 static int discard_unneeded(const struct backup_catalogue *before, const struct fate *fates,
 			    const struct backup_progress *progress, struct buf *why)
 {
-	_cleanup_(freep) char *vm_path = backup_path_above(before->points[0]->path);
+	_cleanup_(freep) char *vm_path = file_path_above(before->points[0]->path);
 	_cleanup_(backup_catalogue_free) struct backup_catalogue now = { 0 };
 	_cleanup_(freep) bool *is_needed = mem_new_array(bool, before->n);
 	int r = backup_catalogue_read(vm_path, &now, why);

@@ -7,6 +7,7 @@
 #include "backup/file.h"
 #include "backup/qcow2.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 void backup_chain_free(struct backup_chain *chain)
 {
@@ -48,7 +49,7 @@ static const char *image_flaw(const struct backup_point *point, const char *targ
 static int open_parent(const struct backup_point *child, const char *name,
 		       struct backup_point **ret, struct buf *why)
 {
-	_cleanup_(freep) char *vm_path = backup_path_above(child->path);
+	_cleanup_(freep) char *vm_path = file_path_above(child->path);
 	_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, name);
 	_cleanup_(backup_point_freep) struct backup_point *parent = NULL;
 	int r;

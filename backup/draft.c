@@ -13,6 +13,7 @@
 #include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 #define DRAFT BACKUP_DRAFT
@@ -35,7 +36,7 @@ int backup_vm_directory(const char *store, const char *name, const char *uuid, c
 	path = mem_printf("%s/%s-%s", store, name, uuid);
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return backup_fail_at(why, -errno, path);
-	r = backup_is_directory(path) ? backup_file_sync(store) : -ENOTDIR;
+	r = backup_is_directory(path) ? file_sync(store) : -ENOTDIR;
 	if (r < 0)
 		return backup_fail_at(why, r, path);
 	*ret = steal_ptr(path);
@@ -76,7 +77,7 @@ int backup_draft_make(const char *vm_path, uint64_t job, uint64_t at_ms, char **
 	choose_point_name(vm_path, job, (time_t)(at_ms / 1000), name, sizeof(name));
 	stem = mem_printf("%s/" DRAFT "%s", vm_path, name);
 	path = backup_path_unique(stem);
-	r = mkdir(path, 0700) < 0 ? -errno : backup_file_sync(vm_path);
+	r = mkdir(path, 0700) < 0 ? -errno : file_sync(vm_path);
 	if (r < 0)
 		return backup_fail_at(why, r, path);
 	*ret = steal_ptr(path);
@@ -104,10 +105,10 @@ int backup_draft_keep(const char *vm_path, const char *name, struct buf *why)
 
 	if (r == 0)
 		r = backup_chain_check(draft, &failure);
-	if (r == 0 && (r = backup_file_rename(from, to)) < 0)
+	if (r == 0 && (r = file_rename(from, to)) < 0)
 		backup_fail_at(&failure, r, to);
 	/* Another node may have been first, or NFS has sent the request twice. */
-	if (r < 0 && backup_is_directory(to) && backup_file_sync(vm_path) == 0)
+	if (r < 0 && backup_is_directory(to) && file_sync(vm_path) == 0)
 		return 0;
 	return r < 0 ? backup_fail(why, r, "%s", buf_str(&failure)) : 0;
 }

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 void backup_progress_step(const struct backup_progress *progress, uint64_t bytes)
 {
@@ -53,65 +54,20 @@ int backup_fail_at(struct buf *why, int error, const char *path)
 	}
 }
 
-void backup_closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-	*fd = -1;
-}
-
-int backup_file_open(const char *path)
-{
-	struct stat st;
-	int fd;
-
-	/* Some devices act when they are opened. */
-	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
-		return -EBADMSG;
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0)
-		return errno == ELOOP ? -EBADMSG : -errno;
-	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
-		return fd;
-	close(fd);
-	return -EBADMSG;
-}
-
 int backup_file_read(const char *path, size_t max, struct buf *out)
 {
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
-	size_t before = out->len;
-	char part[16384];
-	ssize_t n;
+	_cleanup_(closep) int fd = file_open_regular(path);
 
-	if (fd < 0)
-		return fd;
-	while ((n = read(fd, part, sizeof(part))) > 0) {
-		buf_append(out, part, (size_t)n);
-		if (out->len - before > max)
-			return -EFBIG;
-	}
-	return n < 0 ? -errno : 0;
+	return fd < 0 ? fd : file_read(fd, max, out);
 }
 
 int backup_file_write(const char *path, const void *data, size_t len)
 {
 	_cleanup_(freep) char *stem = mem_printf("%s.new", path), *fresh = backup_path_unique(stem);
-	_cleanup_(backup_closep) int fd =
+	_cleanup_(closep) int fd =
 		open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	ssize_t n;
-	int r;
 
-	if (fd < 0)
-		return -errno;
-	n = write(fd, data, len);
-	if (n >= 0 && (size_t)n < len)
-		r = -ENOSPC;
-	else
-		r = n < 0 || fsync(fd) < 0 ? -errno : backup_file_rename(fresh, path);
-	if (r < 0)
-		unlink(fresh);
-	return r;
+	return fd < 0 ? -errno : file_replace(fd, fresh, path, data, len);
 }
 
 int backup_file_read_json(const char *path, size_t max, json_t **ret)
@@ -132,34 +88,11 @@ int backup_file_write_json(const char *path, const json_t *json)
 	return text ? backup_file_write(path, text, strlen(text)) : -EILSEQ;
 }
 
-int backup_file_rename(const char *from, const char *to)
-{
-	_cleanup_(freep) char *above = backup_path_above(to);
-
-	return rename(from, to) < 0 ? -errno : backup_file_sync(above);
-}
-
-int backup_file_sync(const char *path)
-{
-	_cleanup_(backup_closep) int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
-}
-
 bool backup_is_directory(const char *path)
 {
 	struct stat st;
 
 	return lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
-}
-
-char *backup_path_above(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	if (!slash)
-		return mem_strdup(".");
-	return mem_strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
 char *backup_path_unique(const char *stem)

@@ -28,11 +28,6 @@ int backup_fail(struct buf *why, int error, const char *format, ...)
 /* The same for an error of the system at a path in a store. */
 int backup_fail_at(struct buf *why, int error, const char *path);
 
-/* Closes a descriptor, unless it is negative; for _cleanup_. */
-void backup_closep(int *fd);
-
-/* A descriptor for reading, or -errno; -EBADMSG: it is a link, or no regular file. */
-int backup_file_open(const char *path);
 /* Appends the content. -EFBIG: it has more than max bytes. */
 int backup_file_read(const char *path, size_t max, struct buf *out);
 /* Replaces a file at one stroke. */
@@ -40,15 +35,9 @@ int backup_file_write(const char *path, const void *data, size_t len);
 /* The same two for JSON. *ret is NULL if the content is none. */
 int backup_file_read_json(const char *path, size_t max, json_t **ret);
 int backup_file_write_json(const char *path, const json_t *json);
-/* Renames, and syncs the directory of the new name. */
-int backup_file_rename(const char *from, const char *to);
-/* Syncs a file or a directory. */
-int backup_file_sync(const char *path);
 
 /* Whether it is a directory, and no link to one. */
 bool backup_is_directory(const char *path);
-/* All before the last slash, for the caller to free. */
-char *backup_path_above(const char *path);
 /* The stem with a random ending, for the caller to free. */
 char *backup_path_unique(const char *stem);
 /* Appends the names in a directory, sorted. -E2BIG: it has more than BACKUP_NAMES_MAX. */

@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 #define HOLD ".hold-"
@@ -50,7 +51,7 @@ void backup_holds_read(const char *vm_path, struct argv *names)
 bool backup_is_locked(const char *vm_path, const char *file)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, file);
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	_cleanup_(closep) int fd = file_open_regular(path);
 	struct flock probe = { .l_type = F_RDLCK };
 
 	return fd != -ENOENT && (fcntl(fd, F_OFD_GETLK, &probe) < 0 || probe.l_type != F_UNLCK);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/run.h"
 
 enum { LISTEN_FD = 3, ERRORS_MAX = 400 };
@@ -28,7 +29,7 @@ enum { LISTEN_FD = 3, ERRORS_MAX = 400 };
 
 static json_t *file_node(const char *path)
 {
-	_cleanup_(backup_closep) int fd = open(path, O_RDONLY | O_DIRECT | O_NONBLOCK | O_CLOEXEC);
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_DIRECT | O_NONBLOCK | O_CLOEXEC);
 	struct stat st;
 	bool is_device = stat(path, &st) == 0 && S_ISBLK(st.st_mode);
 
@@ -125,7 +126,7 @@ static int serve(struct backup_image *image, const struct argv *words, const cha
 		 struct buf *why)
 {
 	_cleanup_(freep) char *context = bitmap ? mem_printf(CONTEXT_BITMAP "%s", bitmap) : NULL;
-	_cleanup_(backup_closep) int listener = -1, client = -1;
+	_cleanup_(closep) int listener = -1, client = -1;
 	pid_t parent = getpid();
 	int r = connect_pair(&listener, &client);
 	int64_t size;
@@ -139,7 +140,7 @@ static int serve(struct backup_image *image, const struct argv *words, const cha
 				   strerror(-r));
 	if (image->pid == 0)
 		become_server(words, listener, image->errors_fd, parent);
-	backup_closep(&listener);
+	closep(&listener);
 	if (nbd_add_meta_context(image->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
 	    nbd_add_meta_context(image->nbd, context ?: CONTEXT_DEPTH) < 0 ||
 	    nbd_connect_socket(image->nbd, fcntl(client, F_DUPFD_CLOEXEC, 0)) < 0 ||
@@ -243,7 +244,7 @@ int backup_image_reopen_as(const char *path, const char *format, struct backup_i
 	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 	const char *cache = fd >= 0 ? "none" : "writeback";
 
-	backup_closep(&fd);
+	closep(&fd);
 	return reopen_with(path, format, cache, "ignore", ret, why);
 }
 
@@ -263,7 +264,7 @@ int backup_image_finish(struct backup_image *image, struct buf *why)
 	image->pid = 0;
 	if (status != 0)
 		return backup_image_fail(image, why);
-	r = backup_file_sync(image->label);
+	r = file_sync(image->label);
 	return r < 0 ? backup_fail_at(why, r, image->label) : 0;
 }
 
@@ -276,7 +277,7 @@ void backup_image_free(struct backup_image *image)
 		waitpid(image->pid, NULL, 0);
 	}
 	nbd_close(image->nbd);
-	backup_closep(&image->errors_fd);
+	closep(&image->errors_fd);
 	free(image->label);
 	free(image);
 }

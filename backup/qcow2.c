@@ -9,6 +9,7 @@
 #include "backup/file.h"
 #include "backup/point.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 /* Offsets and values of QEMU's docs/interop/qcow2. */
 enum {
@@ -61,7 +62,7 @@ static bool read_extensions(const uint8_t *data, uint64_t at, uint64_t end,
 
 int backup_qcow2_read(const char *path, struct backup_qcow2 *ret)
 {
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	_cleanup_(closep) int fd = file_open_regular(path);
 	_cleanup_(freep) uint8_t *data = mem_array(HEAD_MAX, 1);
 	struct backup_qcow2 header = { 0 };
 	uint64_t version, at, len;

@@ -14,6 +14,7 @@
 #include "backup/store.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 #define TRASH ".trash"
 #define MARK ".removing"
@@ -34,10 +35,10 @@ static void delete_tree(const char *path, const struct backup_progress *progress
 
 int backup_discard(const char *path, const struct backup_progress *progress)
 {
-	_cleanup_(freep) char *above = backup_path_above(path);
+	_cleanup_(freep) char *above = file_path_above(path);
 	_cleanup_(freep) char *stem = mem_printf("%s/" TRASH, above);
 	_cleanup_(freep) char *trash = backup_path_unique(stem);
-	int r = backup_file_rename(path, trash);
+	int r = file_rename(path, trash);
 
 	if (r == 0)
 		delete_tree(trash, progress);
@@ -99,7 +100,7 @@ static int switch_image(const char *point_path, const char *target, const char *
 	if (r < 0)
 		return r;
 	image = backup_point_image_path(before, target);
-	r = backup_file_rename(joined, image);
+	r = file_rename(joined, image);
 	if (r < 0)
 		return backup_fail_at(why, r, image);
 	r = backup_point_read(point_path, &after, why);
@@ -212,8 +213,8 @@ static int remove_point(const char *vm_path, const char *name,
 	/* A store that has no room for the mark is in need of this removal all the more. */
 	mark = mem_printf("%s/" MARK, point->path);
 	fd = open(mark, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	backup_closep(&fd);
-	backup_file_sync(point->path);
+	closep(&fd);
+	file_sync(point->path);
 	r = free_others(&catalogue, point, progress, why);
 	if (r == -EBADMSG)
 		buf_printf(why, ": %s stays until the backups that are built on it are removed",

@@ -10,6 +10,7 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 int backup_store_list(const char *store, struct backup_vms *ret, struct buf *why)
 {
@@ -183,7 +184,7 @@ int backup_lock(const char *vm_path, enum backup_lock kind, int *ret_fd, struct 
 	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_CLOEXEC, 0600);
 	r = fd < 0 ? -errno : 0;
 	if (is_shared && (r == -EROFS || r == -EACCES || r == -EPERM || r == -ENOSPC)) {
-		fd = backup_file_open(path);
+		fd = file_open_regular(path);
 		if (fd == -ENOENT) {
 			*ret_fd = -1;
 			return 0;
@@ -215,12 +216,12 @@ int backup_point_open_locked(const char *path, struct backup_point **ret, int *r
 	/* A directory that holds no points gets no lock file. */
 	if (r < 0)
 		return r;
-	vm_path = backup_path_above(before->path);
+	vm_path = file_path_above(before->path);
 	r = backup_lock(vm_path, BACKUP_LOCK_SHARED, &fd, why);
 	if (r == 0)
 		r = backup_point_open(before->path, ret, why);
 	if (r < 0)
-		backup_closep(&fd);
+		closep(&fd);
 	else
 		*ret_fd = fd;
 	return r;

@@ -58,7 +58,7 @@ char *backup_names_text(const struct argv *names);
 /*
  * Locks a VM's directory: shared to read or add points, exclusive to remove one. Points are opened
  * after that, because a removal changes them. The lock lasts until *ret_fd is closed, in children,
- * too (backup_closep()). That is -1 for a reader of a store that has no locks and takes none.
+ * too (closep()). That is -1 for a reader of a store that has no locks and takes none.
  * -EBUSY: somebody else has it; nothing waits.
  */
 enum backup_lock { BACKUP_LOCK_SHARED, BACKUP_LOCK_EXCLUSIVE };

@@ -12,6 +12,7 @@
 #include "backup/store.h"
 #include "backup/sum_mark.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { PART = 1 << 20, CHECK_MS = 7 * 24 * 3600 * 1000 };
@@ -48,7 +49,7 @@ void backup_sha256(const void *data, size_t len, char ret[BACKUP_SHA256_SIZE])
 static int sum_rest(const char *path, struct backup_summing *summing, struct turn *turn,
 		    const struct backup_progress *progress, struct backup_sum *ret)
 {
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	_cleanup_(closep) int fd = file_open_regular(path);
 	_cleanup_(freep) uint8_t *part = mem_resize(NULL, PART, 1);
 	uint8_t digest[SHA256_DIGEST_SIZE];
 	ssize_t n;
@@ -304,7 +305,7 @@ static void name_newest_good(struct survey *survey, const struct backup_point *p
 			     struct buf *why)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
-	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
 	_cleanup_(buf_free) struct buf others = { 0 };
 
 	if (backup_catalogue_read(vm_path, &catalogue, &others) < 0)

@@ -41,7 +41,8 @@ check_PROGRAMS = $(unit_tests)
 LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	clusterctl/libclusterctl.a lib/join/driver/libjoindriver.a agents/libagents.a frontends/screen/libscreen.a lib/api/libapi.a \
 	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a csv/storage/libstorage.a validate/probe/libprobe.a \
-	backup/peer/libpeer.a backup/libbackup.a lib/process/libprocess.a $(PURE_LIBS) $(COMMON_LIBS) \
+	backup/peer/libpeer.a backup/libbackup.a lib/process/libprocess.a \
+	lib/file/libfile.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words \
@@ -98,12 +99,14 @@ noinst_PROGRAMS += %D%/agents/agentctl
 noinst_PROGRAMS += %D%/agents/age_store
 %C%_agents_age_store_SOURCES = %D%/agents/age_store.c %D%/trace/age.c
 %C%_agents_age_store_LDADD = clusterd/libclusterd.a clusterd/core/libcore.a lib/process/libprocess.a \
+	lib/file/libfile.a \
 	$(PURE_LIBS) $(COMMON_LIBS) $(DAEMON_EXT)
 
 # Calls a volume driver by hand, on a node of the lab; see its head.
 noinst_PROGRAMS += %D%/agents/volumectl
 %C%_agents_volumectl_SOURCES = %D%/agents/volumectl.c
 %C%_agents_volumectl_LDADD = csv/driver/libcsvdriver.a csv/storage/libstorage.a lib/process/libprocess.a \
+	lib/file/libfile.a \
 	csv/libcsv.a lib/messages/libmessages.a lib/base/libbase.a $(AGENT_EXT)
 
 # The simulator of the replicated log: many seeds, each a small cluster under faults.

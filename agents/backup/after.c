@@ -15,6 +15,7 @@
 #include "agents/backup/work.h"
 #include "backup/store.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 enum { DRAIN_TURNS = 256 }; /* more than a full pipe takes */
 
@@ -28,7 +29,7 @@ static int check_program(const char *program, char **ret, struct buf *why)
 	if (!real || stat(real, &st) < 0 || !S_ISREG(st.st_mode) || access(real, X_OK) < 0)
 		return backup_fail(why, -ENOENT, "%s is no program on this node", program);
 	while (strcmp(path, "/") != 0) {
-		char *above = backup_path_above(path);
+		char *above = file_path_above(path);
 		bool is_safe =
 			lstat(path, &st) == 0 && (st.st_uid == 0 || st.st_uid == geteuid()) &&
 			(!(st.st_mode & 022) || (S_ISDIR(st.st_mode) && st.st_mode & S_ISVTX));
@@ -94,7 +95,7 @@ static bool keep_end(int fd, struct backup_board *board)
 /* Its children may keep the pipe open, and are not waited for. */
 static int wait_for_program(pid_t pid, int errors_fd, struct backup_board *board)
 {
-	_cleanup_(backup_closep) int pidfd = pidfd_open(pid, 0);
+	_cleanup_(closep) int pidfd = pidfd_open(pid, 0);
 	struct pollfd fds[2] = { { errors_fd, POLLIN, 0 }, { pidfd, POLLIN, 0 } };
 	int status = -1;
 
@@ -114,7 +115,7 @@ void backup_work_after(struct backup_work *work)
 {
 	_cleanup_(freep) char *vm_path = NULL, *name = NULL, *path = NULL, *real = NULL;
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	const char *program = work->order->program;
 	int errors[2], status;
 	pid_t pid;

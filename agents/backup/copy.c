@@ -23,6 +23,7 @@
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
 #include "domain/xml_tree.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { SMALL_FILE_MAX = 128 << 20, OTHER_FILES = 4 }; /* ARM has 64 MiB of variables */
@@ -414,7 +415,7 @@ static int write_draft(struct drafting *drafting)
 	struct backup_work *work = drafting->work;
 	const Wire__BackupOrder *order = work->order;
 	_cleanup_(freep) char *vm_path = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	const struct backup_point *newest;
 	int r = backup_store_check_mounted(order->path, &drafting->why);
 
@@ -451,7 +452,7 @@ static void free_room(struct backup_work *work)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(freep) char *vm_path = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 
 	if (backup_vm_directory(work->order->path, work->domain->name, work->domain->uuid, &vm_path,
 				&why) == 0 &&

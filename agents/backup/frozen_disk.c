@@ -14,12 +14,13 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "domain/device/changes_file.h"
+#include "file/file.h"
 #include "process/run.h"
 
 /* NFS may remember an earlier time and size until the file is opened. */
 static int look_at(const char *path, struct stat *ret, struct buf *why)
 {
-	_cleanup_(backup_closep) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 || fstat(fd, ret) < 0)
 		return backup_fail(why, -errno, "%s cannot be read: %s", path, strerror(errno));

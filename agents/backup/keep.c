@@ -16,6 +16,7 @@
 #include "backup/store.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 /* Peers need these as the base of the next point that they get. */
 static void keep_pinned(const struct backup_work *work, const char *vm_path,
@@ -133,7 +134,7 @@ static void apply_retention(struct backup_work *work, const char *vm_path)
 {
 	const char *keep = *work->order->keep ? work->order->keep : RETENTION_DEFAULT;
 	_cleanup_(buf_free) struct buf why = { 0 };
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	struct retention retention;
 	int r = retention_parse(keep, &retention);
 
@@ -157,7 +158,7 @@ static bool check_old_images(struct backup_work *work, const char *path)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r = backup_point_open_locked(path, &point, &lock, &why);
 
 	if (r == 0)
@@ -181,7 +182,7 @@ void backup_work_keep(struct backup_work *work)
 {
 	_cleanup_(freep) char *vm_path = NULL, *name = NULL, *final = NULL, *path = NULL;
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r;
 
 	if (!backup_work_place(work, &vm_path, &name))
@@ -200,7 +201,7 @@ void backup_work_keep(struct backup_work *work)
 		return;
 	backup_work_succeed(work, point);
 	backup_drafts_delete(vm_path, point->job, &work->alive);
-	backup_closep(&lock);
+	closep(&lock);
 	/* Retention must know of damage, or it would remove the last good points. */
 	if (check_old_images(work, path))
 		apply_retention(work, vm_path);

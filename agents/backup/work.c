@@ -8,13 +8,14 @@
 #include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { LOCK_RETRY_MS = 200 };
 
 void backup_work_succeed(struct backup_work *work, const struct backup_point *point)
 {
-	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
 	struct backup_board *board = work->board;
 
 	snprintf(board->point, sizeof(board->point), "%s/%s", strrchr(vm_path, '/') + 1,

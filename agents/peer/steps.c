@@ -12,6 +12,7 @@
 #include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "wire/limits.h"
 
 enum { GREET_MS = 20000 };
@@ -100,7 +101,7 @@ static void tell_sent(struct step *step, const struct peer_sent *result)
 {
 	const struct backup_point *point = result->point;
 	_cleanup_(freep) char *skipped = backup_names_text(&result->skipped);
-	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
 	_cleanup_(freep) char *name = mem_printf("%s/%s", strrchr(vm_path, '/') + 1, point->name);
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
 	Wire__BackupPoint sent = WIRE__BACKUP_POINT__INIT;
@@ -155,7 +156,7 @@ static int serve_peers(struct step *step)
 		mem_new_array(struct peer_partner, order->n_peers);
 	_cleanup_(freep) char *handler = api_clusterctl_path();
 	struct peer_site site = { &step->identity, partners, 0, handler };
-	_cleanup_(backup_closep) int fd = -1;
+	_cleanup_(closep) int fd = -1;
 	int r = 0;
 
 	if (!order->port || order->port > UINT16_MAX)

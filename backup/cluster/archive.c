@@ -11,6 +11,7 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 enum { FORMAT = 1, SUM_BYTES = 32, HEAD_MAX = 4096 };
 
@@ -138,7 +139,7 @@ static bool take_head(json_t *json, struct archive *archive)
 
 static int read_archive(const char *path, size_t kept, struct archive *ret, struct buf *why)
 {
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	_cleanup_(closep) int fd = file_open_regular(path);
 	_cleanup_(json_decrefp) json_t *head = NULL;
 	int r = fd < 0 ? fd : read_summed(fd, kept, ret);
 	json_int_t format;

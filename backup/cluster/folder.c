@@ -14,6 +14,7 @@
 #include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 #define PREFIX "cluster-"
 #define DATE "%Y-%m-%dT%H%M%S"
@@ -110,7 +111,7 @@ int cluster_folder_make(const char *store, const char *name, const char *uuid, c
 
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return backup_fail_at(why, -errno, path);
-	r = backup_is_directory(path) ? backup_file_sync(store) : -ENOTDIR;
+	r = backup_is_directory(path) ? file_sync(store) : -ENOTDIR;
 	if (r < 0)
 		return backup_fail_at(why, r, path);
 	*ret = steal_ptr(path);
@@ -135,7 +136,7 @@ static void remove_drafts(const char *folder)
 static int read_back(const char *path, struct buf *why)
 {
 	_cleanup_(archive_free) struct archive archive = { 0 };
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	_cleanup_(closep) int fd = file_open_regular(path);
 
 	if (fd >= 0)
 		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
@@ -161,7 +162,7 @@ int cluster_folder_add(const char *folder, const struct archive_head *head, cons
 	remove_drafts(folder);
 	r = backup_file_write(draft, bytes->data, bytes->len);
 	r = r < 0 ? backup_fail_at(why, r, folder) : read_back(draft, why);
-	if (r == 0 && (r = backup_file_rename(draft, path)) < 0)
+	if (r == 0 && (r = file_rename(draft, path)) < 0)
 		backup_fail_at(why, r, path);
 	if (r < 0)
 		unlink(draft);

@@ -9,6 +9,7 @@
 #include "backup/replica_file.h"
 #include "backup/store.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 /* A sender whose line was cut in silence keeps its lock for PEER_PATIENCE_MS. */
@@ -97,7 +98,7 @@ static int find_directory(struct peer_visit *visit, const char *name, const char
 {
 	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
 	const char *store = visit->partner->store;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r;
 
 	if (!*store)
@@ -122,7 +123,7 @@ int peer_admit(struct peer_visit *visit, const char *name, const char *uuid, cha
 	       int *ret_fd, struct buf *why)
 {
 	_cleanup_(freep) char *vm_path = NULL, *incoming = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r = peer_room_admit(visit->partner->room, uuid, visit->line, why);
 
 	if (r == 0)

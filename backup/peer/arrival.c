@@ -15,6 +15,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 #define NOTE PEER_INCOMING "/note.json"
@@ -52,7 +53,7 @@ static int write_note(const struct peer_arrival *arrival, bool is_open, struct b
 	_cleanup_(freep) char *path = mem_printf("%s/" NOTE, arrival->vm_path);
 	_cleanup_(json_decrefp) json_t *note = NULL;
 	struct utsname host = { 0 };
-	int r = backup_file_sync(arrival->point->path);
+	int r = file_sync(arrival->point->path);
 
 	uname(&host);
 	note = json_pack("{sO ss sI sI ss sI}", "what", arrival->what, "directory",
@@ -139,7 +140,7 @@ int peer_arrival_begin(struct peer_arrival *arrival, struct buf *why)
 			backup_discard(path, arrival->progress);
 	}
 	arrival->point->path = backup_path_unique(stem);
-	r = mkdir(arrival->point->path, 0700) < 0 ? -errno : backup_file_sync(arrival->vm_path);
+	r = mkdir(arrival->point->path, 0700) < 0 ? -errno : file_sync(arrival->vm_path);
 	return r < 0 ? backup_fail_at(why, r, arrival->point->path)
 		     : write_note(arrival, true, why);
 }
@@ -184,7 +185,7 @@ json_t *peer_arrival_lacks(struct peer_arrival *arrival, const struct backup_poi
 		_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
 
 		if (peer_is_image(point, file) ||
-		    (has_content(point, file, &content) && backup_file_sync(path) == 0))
+		    (has_content(point, file, &content) && file_sync(path) == 0))
 			continue;
 		unlink(path);
 		if (!base || !has_content(base, file, &content) ||

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { HEAD_START_MS = 300, SYN_MS = 5000, CALLS_MAX = 2 * PEER_ADDRESSES_MAX };
@@ -25,7 +26,7 @@ struct calling {
 static void calling_free(struct calling *calling)
 {
 	for (size_t i = 0; i < calling->n; i++)
-		backup_closep(&calling->fds[i].fd);
+		closep(&calling->fds[i].fd);
 	buf_free(&calling->why);
 }
 
@@ -58,7 +59,7 @@ static void dial(struct calling *calling, size_t address)
 		if (fd < 0 ||
 		    (connect(fd, at->ai_addr, at->ai_addrlen) < 0 && errno != EINPROGRESS)) {
 			note_failure(calling, address, 0, strerror(errno));
-			backup_closep(&fd);
+			closep(&fd);
 			continue;
 		}
 		calling->addresses[calling->n] = address;
@@ -108,7 +109,7 @@ static bool take_call(struct calling *calling, size_t index, struct peer_line **
 	getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof(error) });
 	if (error) {
 		buf_append_str(&why, strerror(error));
-		backup_closep(&fd);
+		closep(&fd);
 	} else if ((error = shake_hands(calling, fd, ret, &why)) == 0) {
 		return true;
 	}

@@ -10,6 +10,7 @@
 #include "backup/peer/ask.h"
 #include "backup/peer/visit.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/run.h"
 
 enum { BEAT_MS = 500, ERRORS_MAX = 400 };
@@ -32,7 +33,7 @@ static void *keep_alive(void *context)
 static int run_handler(struct peer_visit *visit, const char *input, uint64_t timeout_ms,
 		       struct run_result *ret)
 {
-	_cleanup_(backup_closep) int stop_fd = eventfd(0, EFD_CLOEXEC);
+	_cleanup_(closep) int stop_fd = eventfd(0, EFD_CLOEXEC);
 	_cleanup_(argv_free) struct argv words = { 0 };
 	const struct run run = { .argv = &words, .output_max = PEER_FRAME_MAX,
 				 .errors_max = ERRORS_MAX, .keeps_environment = true,

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/sums.h"
+#include "file/file.h"
 
 DEFINE_CLEANUP(gnutls_privkey_t, gnutls_privkey_deinit);
 DEFINE_CLEANUP(gnutls_pubkey_t, gnutls_pubkey_deinit);
@@ -66,7 +67,7 @@ static int derive_public(struct peer_identity *identity)
 
 int peer_identity_load(const char *key_file, struct peer_identity *ret, struct buf *why)
 {
-	_cleanup_(backup_closep) int fd =
+	_cleanup_(closep) int fd =
 		open(key_file, O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
 	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
 	uint8_t secret[PEER_SECRET_SIZE + 1];

@@ -16,6 +16,7 @@
 
 #include "backup/peer/visit.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum {
@@ -58,7 +59,7 @@ static int listen_at(const char *address, uint16_t port)
 	}
 	if (fd < 0 || bind(fd, at->ai_addr, at->ai_addrlen) < 0 || listen(fd, SOMAXCONN) < 0) {
 		r = -errno;
-		backup_closep(&fd);
+		closep(&fd);
 	}
 	freeaddrinfo(at);
 	return r;
@@ -119,7 +120,7 @@ static void take_connection(struct listener *listener)
 {
 	struct sockaddr_storage from;
 	socklen_t len = sizeof(from);
-	_cleanup_(backup_closep) int fd =
+	_cleanup_(closep) int fd =
 		accept4(listener->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC);
 	struct child child = { .since_ms = clock_ms() };
 	pid_t parent = getpid();

@@ -12,6 +12,7 @@
 #include "backup/store.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 enum {
 	OFFERED_MAX = 1000,
@@ -39,8 +40,8 @@ struct receipt {
 static void receipt_release(struct receipt *receipt)
 {
 	backup_catalogue_free(&receipt->catalogue);
-	backup_closep(&receipt->lock);
-	backup_closep(&receipt->senders_lock);
+	closep(&receipt->lock);
+	closep(&receipt->senders_lock);
 }
 
 static int malformed(struct buf *why, const char *what)
@@ -284,7 +285,7 @@ static int commit(struct receipt *receipt, struct peer_arrival *arrival, const c
 		r = ask_handler(receipt, "may-receive", MAY_MS, why);
 	if (r == 0)
 		r = note_replica(receipt, why);
-	if (r == 0 && (r = backup_file_rename(arrival->point->path, path)) < 0)
+	if (r == 0 && (r = file_rename(arrival->point->path, path)) < 0)
 		backup_fail_at(why, r, path);
 	receipt->is_new = r == 0;
 	return r;

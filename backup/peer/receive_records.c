@@ -12,6 +12,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 /* The part of cluster-NAME-UUID before the uuid, for the caller to free; NULL: it is not so. */
 static char *stem_of(const char *directory)
@@ -38,7 +39,7 @@ static int put_in_place(const char *part, const char *path)
 {
 	if (utimensat(AT_FDCWD, part, NULL, AT_SYMLINK_NOFOLLOW) < 0)
 		return -errno;
-	return backup_file_sync(part) ?: backup_file_rename(part, path);
+	return file_sync(part) ?: file_rename(part, path);
 }
 
 static int take_file(struct peer_visit *visit, const char *directory, const char *path,
@@ -74,7 +75,7 @@ static int take_file(struct peer_visit *visit, const char *directory, const char
 int peer_receive_records(struct peer_visit *visit, json_t *question, struct buf *why)
 {
 	_cleanup_(freep) char *stem = NULL, *directory = NULL, *path = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	const char *wanted, *name, *sha256;
 	struct backup_sum sum;
 	json_int_t length;

@@ -13,6 +13,7 @@
 #include "backup/store.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { OFFERED_MAX = 400, ATTEMPTS_MAX = 8, LOCK_RETRY_MS = 200, HOLD_AGAIN_MS = 3600 * 1000 };
@@ -349,7 +350,7 @@ static int check_files(struct attempt *attempt, const json_t *wanted, struct buf
 /* Chooses the point, and hears what the peer lacks of it. Only this much needs the lock. */
 static int prepare(struct attempt *attempt, json_t **ret_wanted, struct buf *why)
 {
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r = lock_points(attempt, &lock, why);
 
 	if (r == 0)
@@ -430,7 +431,7 @@ static int check_sums(struct attempt *attempt, struct buf *why)
 	const struct backup_point *point = attempt->point;
 	_cleanup_(freep) char *what =
 		mem_printf("%s %s", point->name, attempt->base ? attempt->base->name : "");
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r;
 
 	if (strcmp(what, attempt->all->checked) == 0)

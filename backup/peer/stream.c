@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { MARK_BYTES = 256 << 10, PART_MIN = 4096, NAP_MS = 200 };
@@ -103,7 +104,7 @@ int peer_stream_end(struct peer_stream *stream, struct buf *why)
 
 int peer_stream_put_file(struct peer_stream *stream, const char *path, struct buf *why)
 {
-	_cleanup_(backup_closep) int fd = backup_file_open(path);
+	_cleanup_(closep) int fd = file_open_regular(path);
 	_cleanup_(freep) uint8_t *part = mem_array(PEER_FRAME_MAX, 1);
 	int r = fd < 0 ? backup_fail_at(why, fd, path) : 0;
 
@@ -181,7 +182,7 @@ static int fill_file(struct peer_stream *stream, int fd, const char *path, struc
 
 int peer_stream_get_file(struct peer_stream *stream, const char *path, struct buf *why)
 {
-	_cleanup_(backup_closep) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	int r;
 
 	if (fd < 0)

@@ -11,6 +11,7 @@
 #include "backup/remove.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { LOOK_EVERY_MS = 1000 };
@@ -78,7 +79,7 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	_cleanup_(freep) struct backup_candidate *candidates = NULL;
 	_cleanup_(buf_free) struct buf unfinished = { 0 };
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	_cleanup_(argv_free) struct argv gone = { 0 };
 	struct removal removal = { visit, vm_path };
 	const struct backup_progress removing = { on_removing, &removal };
@@ -108,7 +109,7 @@ static int check_below(struct peer_visit *visit, const char *path, uint64_t *ret
 		       struct buf *why)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r = backup_point_open_locked(path, &point, &lock, why);
 
 	return r < 0 ? r : backup_sums_check_due(point, &visit->working, ret_unchecked, why);

@@ -13,6 +13,7 @@
 #include "backup/remove.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
@@ -61,7 +62,7 @@ static int expire_points(const char *vm_path, uint64_t limit_ms, bool has_lock, 
 static int expire_vm(const char *vm_path, uint64_t limit_ms, struct buf *why)
 {
 	_cleanup_(buf_free) struct buf unfinished = { 0 };
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r = expire_points(vm_path, limit_ms, false, why);
 
 	if (r <= 0)

@@ -16,6 +16,7 @@
 #include "backup/vault/list.h"
 #include "backup/vault/setup.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum { EXPIRE_EVERY_MS = 3600 * 1000 };
@@ -81,7 +82,7 @@ static int serve(const char *folder, const struct vault_settings *settings, stru
 	struct peer_partner partners[VAULT_CLUSTERS_MAX];
 	const struct peer_site site = { &identity, partners, settings->n_clusters, NULL };
 	_cleanup_(freep) char *key_path = vault_key_path(folder);
-	_cleanup_(backup_closep) int fd = -1;
+	_cleanup_(closep) int fd = -1;
 	int r = peer_identity_load(key_path, &identity, why);
 
 	signal(SIGPIPE, SIG_IGN);

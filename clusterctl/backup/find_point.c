@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/vm/identity.h"
+#include "file/file.h"
 
 enum { NAMED_MAX = 6 };
 
@@ -145,7 +146,7 @@ bool find_point(struct ctl *ctl, const struct find_query *query, struct found_po
 void found_point_release(struct found_point *found)
 {
 	if (found->is_held)
-		backup_closep(&found->lock);
+		closep(&found->lock);
 	found->is_held = false;
 	store_watch_end(steal_ptr(found->watch));
 }

@@ -14,6 +14,7 @@
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/new_disk.h"
+#include "file/file.h"
 
 struct search {
 	struct ctl *ctl;
@@ -80,7 +81,7 @@ void store_tell_bad_point(struct ctl *ctl, const struct backup_point *point,
 			  const struct backup_catalogue *all, const char *why)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue now = { 0 };
-	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
 	_cleanup_(buf_free) struct buf ignored = { 0 };
 	const struct backup_point *newest;
 	bool spoils;
@@ -250,7 +251,7 @@ static bool search_directory(struct search *search, struct ctl_error *ret_error)
 	record = mem_printf("%s/" BACKUP_RECORD, path);
 	if (access(record, F_OK) == 0) {
 		search->found->only = mem_strdup(strrchr(path, '/') + 1);
-		above = backup_path_above(path);
+		above = file_path_above(path);
 		take_directory(search, above, above, NULL);
 	} else if (!take_store(search, path, path)) {
 		take_directory(search, path, path, NULL);

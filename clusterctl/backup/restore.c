@@ -14,6 +14,7 @@
 #include "domain/clone.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
+#include "file/file.h"
 #include "wire/message.h"
 #include "wire/utf8.h"
 
@@ -117,7 +118,7 @@ static struct import_copy *add_file(struct restore *restore, const char *what, c
 
 	copy->what = mem_strdup(what);
 	copy->image = (struct image){ .path = mem_strdup(path),
-				      .directory = backup_path_above(path),
+				      .directory = file_path_above(path),
 				      .format = mem_strdup(format),
 				      .size = size,
 				      .is_unlocked = true };

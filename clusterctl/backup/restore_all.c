@@ -17,6 +17,7 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/report/show.h"
 #include "conf/conf.h"
+#include "file/file.h"
 
 struct campaign {
 	struct ctl *ctl;
@@ -213,7 +214,7 @@ static enum sender sender_of(const struct campaign *campaign, const struct store
 static bool store_is_shared(const struct campaign *campaign, const struct stored_vm *vm)
 {
 	_cleanup_(freep) char *own = campaign->records_ms ? mem_strdup(campaign->cluster) : NULL;
-	_cleanup_(freep) char *store = backup_path_above(vm->path);
+	_cleanup_(freep) char *store = file_path_above(vm->path);
 	_cleanup_(argv_free) struct argv folders = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 

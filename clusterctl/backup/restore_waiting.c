@@ -21,6 +21,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/vm/definition.h"
+#include "file/file.h"
 
 bool restore_vm_waits(const json_t *vm)
 {
@@ -55,8 +56,8 @@ static const char *image_left_of(const json_t *disk)
 {
 	const char *top = field_text(disk, "source");
 	const char *below = json_string_value(json_array_get(json_object_get(disk, "chain"), 0));
-	_cleanup_(freep) char *home = backup_path_above(top);
-	_cleanup_(freep) char *other = backup_path_above(below ?: "");
+	_cleanup_(freep) char *home = file_path_above(top);
+	_cleanup_(freep) char *other = file_path_above(below ?: "");
 
 	if (access(top, F_OK) == 0)
 		return top;
@@ -146,7 +147,7 @@ bool restore_vm_has_point(const json_t *vm, const struct backup_point *point)
 /* They stay, since a change whose outcome was unknown may yet give them to the VM. */
 static void name_leftovers(const struct restore *restore, const struct restore_file *file)
 {
-	_cleanup_(freep) char *home = backup_path_above(file->path);
+	_cleanup_(freep) char *home = file_path_above(file->path);
 
 	for (int n = 1;; n++) {
 		_cleanup_(freep) char *count = n > 1 ? mem_printf("-%d", n) : mem_strdup("");

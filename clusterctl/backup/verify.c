@@ -15,6 +15,7 @@
 #include "conf/conf.h"
 #include "domain/definition.h"
 #include "domain/sandbox.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum {
@@ -43,7 +44,7 @@ static bool was_booted(const struct backup_point *point)
 /* The point that was booted may be removed within hours, so the VM's directory keeps the date. */
 static char *booted_path(const struct backup_point *point)
 {
-	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
 
 	return mem_printf("%s/.booted", vm_path);
 }

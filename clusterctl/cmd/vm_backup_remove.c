@@ -9,6 +9,7 @@
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/snapshot_steps.h"
+#include "file/file.h"
 
 struct point_removal {
 	struct stored_vms vms;
@@ -108,7 +109,7 @@ static int remove_in_directory(struct ctl *ctl, const struct stored_vm *vm,
 	_cleanup_(store_watch_endp) struct store_watch *watch = NULL;
 	struct backup_point *const *points = vm->catalogue.points;
 	bool is_plan = cli_has(ctl->call, "plan");
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r = 0;
 
 	if (!is_plan) {

@@ -8,6 +8,7 @@
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/site/site.h"
 #include "clusterctl/vm/identity.h"
+#include "file/file.h"
 
 static bool names_other_format(const char *path)
 {
@@ -53,7 +54,7 @@ static bool check_not_of_peer(const struct restore *restore, struct ctl *ctl,
 			      struct ctl_error *ret_error)
 {
 	const struct backup_point *point = restore->found.point;
-	_cleanup_(freep) char *vm_path = backup_path_above(point->path);
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
 	_cleanup_(backup_catalogue_free) struct backup_catalogue all = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(json_decrefp) json_t *peers = NULL;

@@ -9,6 +9,7 @@
 #include "clusterctl/backup/verify_due.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 struct subject {
@@ -31,7 +32,7 @@ static bool subject_find(struct ctl *ctl, const struct find_query *query, struct
 
 	if (!find_point(ctl, query, &ret->found, ret_error))
 		return false;
-	vm_path = backup_path_above(ret->found.point->path);
+	vm_path = file_path_above(ret->found.point->path);
 	r = backup_catalogue_read(vm_path, &ret->all, &why);
 	if (r < 0)
 		*ret_error = store_error(r, &why);

@@ -18,6 +18,7 @@
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/boot_medium.h"
 #include "domain/volume_path.h"
+#include "file/file.h"
 
 /* ---- where a path leads ---- */
 
@@ -259,7 +260,7 @@ enum { AT_PROTOCOL = 0x202, HEAD_BYTES = AT_PROTOCOL + 4 };
 static int read_head(const char *path, char head[HEAD_BYTES])
 {
 	_cleanup_(freep) char *real = admission_resolve(path);
-	_cleanup_(backup_closep) int fd = backup_file_open(real ?: path);
+	_cleanup_(closep) int fd = file_open_regular(real ?: path);
 
 	return fd < 0 ? fd : read(fd, head, HEAD_BYTES) < 0 ? -errno : 0;
 }

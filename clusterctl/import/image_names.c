@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/vm/image_info.h"
+#include "file/file.h"
 
 /* Offsets and values of QEMU's docs/interop/qcow2. */
 enum {
@@ -39,7 +40,7 @@ void image_names_free(struct image_names *names)
 /* Some devices act when they are opened. */
 static int head_read(const char *path, struct head *ret)
 {
-	_cleanup_(backup_closep) int fd = -1;
+	_cleanup_(closep) int fd = -1;
 	struct stat st;
 	ssize_t n;
 

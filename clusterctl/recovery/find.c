@@ -13,6 +13,7 @@
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/recovery/passphrase.h"
 #include "clusterctl/report/show.h"
+#include "file/file.h"
 
 static bool names_a_file(const char *from)
 {
@@ -41,7 +42,7 @@ static int list_paths(const char *from, struct argv *paths, struct buf *why)
 static json_t *row_of_archive(const char *path)
 {
 	_cleanup_(archive_free) struct archive archive = { 0 };
-	_cleanup_(freep) char *folder = backup_path_above(path);
+	_cleanup_(freep) char *folder = file_path_above(path);
 	_cleanup_(buf_free) struct buf why = { 0 };
 	const struct archive_head *head = &archive.head;
 
@@ -55,7 +56,7 @@ static json_t *row_of_archive(const char *path)
 
 static char *directory_of(const char *from)
 {
-	return names_a_file(from) ? backup_path_above(from) : mem_strdup(from);
+	return names_a_file(from) ? file_path_above(from) : mem_strdup(from);
 }
 
 bool archives_list(const struct ctl *ctl, const char *from, json_t **ret,

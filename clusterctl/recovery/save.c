@@ -15,6 +15,7 @@
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/recovery/keys.h"
 #include "clusterctl/recovery/vaults.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 /* For so long a node without the store leaves a backup that is due to the other nodes. */
@@ -81,7 +82,7 @@ static bool ask_records(struct ctl *ctl, struct archive_head *ret_head, struct b
 			struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *data = NULL;
-	_cleanup_(backup_closep) int file = -1;
+	_cleanup_(closep) int file = -1;
 	size_t size;
 
 	if (!ctl_ask_file(ctl, ctl_request("backup"), &data, &file, ret_error))
@@ -165,7 +166,7 @@ static void saving_free(struct saving *saving)
 	save_state_free(&saving->state);
 	free(saving->folder);
 	free(saving->path);
-	backup_closep(&saving->lock);
+	closep(&saving->lock);
 }
 
 static bool is_wanted(const struct saving *saving)

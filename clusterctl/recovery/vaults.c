@@ -6,12 +6,13 @@
 #include "backup/peer/records.h"
 #include "base/mem.h"
 #include "conf/conf.h"
+#include "file/file.h"
 
 static int send_to_vault(const json_t *peer, const char *path, struct buf *why)
 {
 	const json_t *list = json_object_get(peer, "addresses");
 	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
-	_cleanup_(freep) char *folder = backup_path_above(path);
+	_cleanup_(freep) char *folder = file_path_above(path);
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	const char *addresses[PEER_ADDRESSES_MAX];
 	struct peer_place place = { addresses, 0, (uint16_t)field_number(peer, "port"),

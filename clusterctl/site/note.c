@@ -7,6 +7,7 @@
 #include "backup/file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 enum { NOTE_MAX = 1 << 20 };
 
@@ -33,5 +34,5 @@ int note_remove(const char *directory, const char *name)
 
 	if (unlink(path) < 0)
 		return errno == ENOENT ? 0 : -errno;
-	return backup_file_sync(directory);
+	return file_sync(directory);
 }

@@ -16,6 +16,7 @@
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/note.h"
 #include "clusterctl/vm/new_disk.h"
+#include "file/file.h"
 
 #define MARKER "marker"
 #define IMAGE_ENDING ".img"
@@ -82,7 +83,7 @@ static json_t *point_mark(const struct backup_point *point)
 /* The point of a mark, beside the given one; NULL: it is gone. */
 static struct backup_point *point_of_mark(const struct backup_point *beside, const json_t *mark)
 {
-	_cleanup_(freep) char *vm_path = backup_path_above(beside->path);
+	_cleanup_(freep) char *vm_path = file_path_above(beside->path);
 	_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, field_text(mark, "point"));
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -209,8 +210,8 @@ static int put_marker(struct update *update, const struct backup_point *shows,
 
 static int make_directories(struct update *update)
 {
-	_cleanup_(freep) char *all = backup_path_above(update->directory);
-	_cleanup_(freep) char *ours = backup_path_above(all);
+	_cleanup_(freep) char *all = file_path_above(update->directory);
+	_cleanup_(freep) char *ours = file_path_above(all);
 	const char *const paths[] = { ours, all, update->directory };
 
 	for (size_t i = 0; i < ARRAY_SIZE(paths); i++)

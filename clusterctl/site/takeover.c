@@ -25,6 +25,7 @@
 #include "domain/boot_medium.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum {
@@ -77,7 +78,7 @@ static char *notes_on(const json_t *volume, const char *uuid)
 {
 	_cleanup_(freep) char *standby = standby_directory(field_text(volume, "target"), uuid);
 
-	return backup_path_above(standby);
+	return file_path_above(standby);
 }
 
 static void find_note(struct takeover *takeover, const char *uuid)
@@ -363,7 +364,7 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 {
 	const struct takeover_wish *wish = takeover->wish;
 	struct restore *restore = &takeover->arrival.restore;
-	_cleanup_(backup_closep) int standby = -1, points = -1;
+	_cleanup_(closep) int standby = -1, points = -1;
 	struct copy *copy = takeover->copy;
 	struct ctl *ctl = takeover->ctl;
 	struct arrival_wish wanted = { wish->point, .keeps_genid = wish->is_handed,
@@ -559,7 +560,7 @@ bool takeover_run(struct site *site, struct copy *copy, const struct takeover_wi
 	_cleanup_(takeover_free) struct takeover takeover = { site, site->ctl, copy, wish,
 							      clock_ms() };
 	_cleanup_(json_decrefp) json_t *verdict = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 
 	if ((!wish->is_plan &&
 	     !site_lock_await(site->ctl, copy->path, SITE_LOCK_TAKEOVER, &lock, ret_error)) ||

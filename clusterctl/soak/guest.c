@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/soak/large_guest.h"
+#include "file/file.h"
 #include "validate/ports.h"
 
 enum { SECTOR = 512, KEY_AT = 400 };
@@ -76,7 +77,7 @@ bool soak_guest_exists(void)
 int soak_guest_write_disk(const char *path, bool is_device, bool is_large, uint32_t key)
 {
 	_cleanup_(freep) uint8_t *disk = mem_array(SOAK_DISK_BYTES, 1);
-	_cleanup_(backup_closep) int fd =
+	_cleanup_(closep) int fd =
 		open(path, O_WRONLY | O_CLOEXEC | (is_device ? 0 : O_CREAT | O_EXCL), 0600);
 	ssize_t n;
 

@@ -19,6 +19,7 @@
 #include "clusterctl/site/lock.h"
 #include "clusterctl/site/standby.h"
 #include "clusterctl/site/takeover.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "wire/limits.h"
 
@@ -109,7 +110,7 @@ static bool answer_received(struct asked *asked, struct ctl_error *ret_error)
 	_cleanup_(json_decrefp) json_t *volumes = copy_volumes(&asked->site);
 	struct copy *copy = find_copy(asked, ret_error);
 	struct ctl *ctl = asked->site.ctl;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	_cleanup_(freep) char *shown = NULL;
 
 	if (!copy)
@@ -117,7 +118,7 @@ static bool answer_received(struct asked *asked, struct ctl_error *ret_error)
 	if (!site_lock_try(copy->path, SITE_LOCK_STANDBY, &lock, ret_error))
 		return strcmp(ret_error->code, "busy") == 0;
 	while (!site_lock_is_held(copy->path, SITE_LOCK_TAKEOVER)) {
-		_cleanup_(backup_closep) int points = -1;
+		_cleanup_(closep) int points = -1;
 		const struct backup_point *point;
 		const json_t *volume;
 
@@ -334,7 +335,7 @@ int cmd_peer_answer(struct ctl *ctl, const struct cli_call *call)
 	_cleanup_(json_decrefp) json_t *question = NULL;
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 	_cleanup_(buf_free) struct buf text = { 0 };
-	_cleanup_(backup_closep) int notes = -1;
+	_cleanup_(closep) int notes = -1;
 	struct asked asked = { .answer = json_pack("{s:b}", "ok", true) };
 
 	if (arguments_read_text("-", QUESTION_MAX, &text) == 0)

@@ -15,6 +15,7 @@
 #include "clusterctl/site/note.h"
 #include "clusterctl/site/peer_call.h"
 #include "clusterctl/site/takeover.h"
+#include "file/file.h"
 
 static int ask_of_call(struct ctl *ctl, const struct cli_call *call, const char *what,
 		       const char *done)
@@ -93,7 +94,7 @@ int cmd_replica_sync(struct ctl *ctl, const struct cli_call *call)
 static bool drop_copy(const struct site *site, const struct copy *copy, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *volumes = copy_volumes(site);
-	_cleanup_(backup_closep) int takeover = -1, standby = -1;
+	_cleanup_(closep) int takeover = -1, standby = -1;
 	int r;
 
 	if (!site_lock_try(copy->path, SITE_LOCK_TAKEOVER, &takeover, ret_error) ||

@@ -20,6 +20,7 @@
 #include "clusterctl/site/peer_call.h"
 #include "clusterctl/site/replica.h"
 #include "clusterctl/site/takeover.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 #define NOTE ".switch"
@@ -412,7 +413,7 @@ int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
 		.ctl = ctl, .name = cli_word(call, 0)
 	};
 	_cleanup_(json_decrefp) json_t *answer = NULL;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	struct ctl_error error = { 0 };
 	int exit;
 

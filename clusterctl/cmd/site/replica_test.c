@@ -9,6 +9,7 @@
 #include "clusterctl/site/arrival.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/lock.h"
+#include "file/file.h"
 #include "wire/limits.h"
 
 #define TAG "replica-test"
@@ -74,7 +75,7 @@ static bool make_test(struct site *site, const struct copy *copy, const struct a
 	_cleanup_(arrival_close) struct arrival arrival = { 0 };
 	_cleanup_(json_decrefp) json_t *changes = NULL;
 	struct restore *restore = &arrival.restore;
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 
 	if (!site_lock_await(site->ctl, copy->path, SITE_LOCK_POINTS, &lock, ret_error) ||
 	    !arrival_open(&arrival, site->ctl, copy, wish, ret_error))

@@ -3,6 +3,7 @@
 
 #include "backup/qcow2.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/run.h"
 
 #include <errno.h>
@@ -33,7 +34,7 @@ static bool image_check(const struct copy_file *file, int r)
 }
 
 /* After a failed write the cache may hold what the disk does not, so it is dropped. */
-static bool file_sync(const struct copy_file *file)
+static bool sync_uncached(const struct copy_file *file)
 {
 	if (fsync(file->fd) < 0)
 		return file_fail(file);
@@ -43,9 +44,9 @@ static bool file_sync(const struct copy_file *file)
 
 static bool file_reopen(struct copy_file *file)
 {
-	backup_closep(&file->fd);
+	closep(&file->fd);
 	file->fd = open(file->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	return file->fd < 0 ? file_fail(file) : file_sync(file);
+	return file->fd < 0 ? file_fail(file) : sync_uncached(file);
 }
 
 /* A damaged image counts as none, and so does one that would lead QEMU to other files. */
@@ -83,7 +84,7 @@ void copy_file_close(struct copy_file *file)
 		nbd_flush(file->image->nbd, 0);
 	backup_image_free(file->image);
 	free(file->data);
-	backup_closep(&file->fd);
+	closep(&file->fd);
 }
 
 json_t *copy_file_stamp(const struct copy_file *file)
@@ -119,7 +120,7 @@ static bool image_make(struct copy_file *file, uint64_t size)
 	if (backup_image_create(draft, "", size, &image, file->why) < 0 ||
 	    backup_image_finish(image, file->why) < 0)
 		return false;
-	backup_closep(&file->fd);
+	closep(&file->fd);
 	return rename(draft, file->path) < 0 ? file_fail(file) : file_reopen(file);
 }
 
@@ -237,5 +238,5 @@ bool copy_file_finish(struct copy_file *file)
 {
 	_cleanup_(backup_image_freep) struct backup_image *image = steal_ptr(file->image);
 
-	return (!image || backup_image_finish(image, file->why) == 0) && file_sync(file);
+	return (!image || backup_image_finish(image, file->why) == 0) && sync_uncached(file);
 }

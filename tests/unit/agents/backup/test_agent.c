@@ -18,6 +18,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "tests/unit/agents/backup/scene.h"
 #include "tests/unit/unit.h"
@@ -336,7 +337,7 @@ static void test_retention(void)
 	CU_ASSERT_EQUAL(backup_lock(SCENE_VM, BACKUP_LOCK_SHARED, &lock, &why), 0);
 	CU_ASSERT(scene_step(&scene, KEEP) && scene_said(&scene, "in use"));
 	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
-	backup_closep(&lock);
+	closep(&lock);
 	scene_backup(&scene);
 	CU_ASSERT_STRING_EQUAL(scene.reply->text, "");
 	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "3 4");

@@ -18,6 +18,7 @@
 #include "backup/qcow2.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -51,7 +52,7 @@ int site_dial(uint16_t port)
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (connect(fd, (struct sockaddr *)&at, sizeof(at)) < 0)
-		backup_closep(&fd);
+		closep(&fd);
 	return fd;
 }
 
@@ -124,7 +125,7 @@ void sites_end(void)
 void site_write(struct site *site, uint64_t offset, size_t len, int byte)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/vda.raw", site->name);
-	_cleanup_(backup_closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
+	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
 	_cleanup_(freep) void *data = memset(mem_array(len, 1), byte, len);
 
 	if (byte < 0)
@@ -247,7 +248,7 @@ static bool point_is_true(const struct site *site, const char *name)
 	_cleanup_(freep) char *path = mem_printf("%s/" SITE_VM "/%s", site->store, name);
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 	int r;
 
 	while ((r = backup_point_open_locked(path, &point, &lock, &why)) == -EBUSY)

@@ -20,6 +20,7 @@
 #include "backup/remove.h"
 #include "backup/replica_file.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "tests/unit/backup/peer/sites.h"
 #include "tests/unit/unit.h"
@@ -456,7 +457,7 @@ static void test_disks(void)
 	_cleanup_(backup_catalogue_free) struct backup_catalogue there = { 0 };
 	struct backup_candidate candidates[5] = { [2].is_kept = true, [4].is_kept = true };
 	_cleanup_(buf_free) struct buf why = { 0 };
-	_cleanup_(backup_closep) int lock = -1;
+	_cleanup_(closep) int lock = -1;
 
 	sites_begin();
 	site_listen(B, A);
@@ -479,7 +480,7 @@ static void test_disks(void)
 		clock_sleep(10);
 	CU_ASSERT_FATAL(backup_catalogue_read(B_VM, &there, &why) == 0 && there.n == 5);
 	CU_ASSERT(backup_remove_batch(&there, candidates, NULL, &why) == 0);
-	backup_closep(&lock);
+	closep(&lock);
 	CU_ASSERT(site_count(B) == 2 && site_is_true(B));
 	sites_end();
 }
@@ -494,7 +495,7 @@ static void test_cuts(void)
 		size_t budget = arc4random_uniform(arc4random_uniform(4) ? 2 * MIB : 4 * KIB);
 		_cleanup_(backup_catalogue_free) struct backup_catalogue there = { 0 };
 		_cleanup_(buf_free) struct buf why = { 0 };
-		_cleanup_(backup_closep) int lock = -1;
+		_cleanup_(closep) int lock = -1;
 
 		for (int i = 0; i < 8; i++)
 			site_write(A, arc4random_uniform(7000) * 512,
@@ -538,7 +539,7 @@ static void test_stall_and_kill(void)
 	CU_ASSERT(shell("n=" B_VM "/.incoming/note.json; until cat $n 2>&1 | tr -d '\\n' | "
 			"grep -q '%s.*\"offset\": [1-9]'; do sleep 0.1; done", A->point));
 	CU_ASSERT(backup_lock(A_VM, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == 0);
-	backup_closep(&lock);
+	closep(&lock);
 	site_listen(B, A);
 	CU_ASSERT(!site_finish(sender) && site_count(B) == 0);
 	CU_ASSERT_EQUAL(site_total, 32 * MIB);

@@ -13,6 +13,7 @@
 #include "backup/file.h"
 #include "backup/remove.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 
@@ -148,7 +149,7 @@ static void test_alive(void)
 		json_pack("[{s:s},{s:s}]", "address", "", "address", "127.0.0.1");
 	_cleanup_(json_decrefp) json_t *by_link =
 		json_pack("[{s:s,s:[s]}]", "address", "", "links", "127.0.0.1");
-	_cleanup_(backup_closep) int fd = socket(AF_INET, SOCK_STREAM, 0);
+	_cleanup_(closep) int fd = socket(AF_INET, SOCK_STREAM, 0);
 	_cleanup_(freep) char *address = NULL, *ring = NULL;
 	socklen_t size = sizeof(at);
 	unsigned port;

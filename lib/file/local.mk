@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# file: limited reads and durable writes. Uses base.
+
+noinst_LIBRARIES += %D%/libfile.a
+%C%_libfile_a_SOURCES = \
+	%D%/file.c \
+	%D%/file.h
+
+EXTRA_DIST += %D%/README.md
+
