@@ -12,11 +12,11 @@
 #include "base/argv.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "file/file.h"
 #include "process/run.h"
 
 enum {
 	PATH_SIZE = 300,
-	READ_SIZE = 4096,
 	FILE_MAX = 256 * 1024,
 	TEST_MS = 5000,
 	SAID_MAX = 4096,
@@ -28,63 +28,24 @@ enum {
  */
 static int conf_file_read_text(const char *path, struct buf *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
-	ssize_t n = 1;
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int r = fd < 0 ? -errno : file_read(fd, FILE_MAX - 1, out);
 
-	if (fd < 0)
-		return -errno;
-	while (n > 0 && out->len < FILE_MAX) {
-		n = read(fd, buf_reserve(out, READ_SIZE), READ_SIZE);
-		if (n > 0)
-			out->len += (size_t)n;
-	}
-	if (n < 0)
-		r = -errno;
-	close(fd);
-	return r;
+	return r == -EFBIG ? 0 : r;
 }
 
 static int conf_file_write_text(const char *path, const char *text)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644), r = 0;
-	size_t len = strlen(text);
-	ssize_t n;
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644), r;
 
 	if (fd < 0)
 		return -errno;
 	/* The file holds no secret, but the daemon's umask would make it private. */
 	fchmod(fd, 0644);
-	n = write(fd, text, len);
-	if (n < 0)
-		r = -errno;
-	else if ((size_t)n < len)
-		r = -ENOSPC;
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
+	r = file_write_synced(fd, text, strlen(text));
 	if (close(fd) < 0 && r == 0)
 		r = -errno;
 	return r;
-}
-
-static int conf_path_sync(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC), r = 0;
-
-	if (fd < 0)
-		return -errno;
-	if (fsync(fd) < 0)
-		r = -errno;
-	close(fd);
-	return r;
-}
-
-static int sync_folder(const char *path)
-{
-	char folder[PATH_SIZE];
-
-	snprintf(folder, sizeof(folder), "%s", path);
-	*strrchr(folder, '/') = '\0';
-	return conf_path_sync(folder);
 }
 
 /* ---------------------------------------------------------------- Corosync's check of it */
@@ -156,7 +117,7 @@ static int conf_file_replace(const char *path, const char *next, const char *tex
 		r = conf_file_back_up(path, before);
 	if (r == 0 && rename(next, path) < 0)
 		r = -errno;
-	return r < 0 ? r : sync_folder(path);
+	return r < 0 ? r : file_sync_above(path);
 }
 
 uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_install install,
@@ -176,9 +137,9 @@ uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_
 	}
 	if (r == 0 && strcmp(buf_str(&there), text) == 0) {
 		/* The process that put it there may have ended before it was on disk. */
-		r = conf_path_sync(path);
+		r = file_sync_with(path, 0);
 		if (r == 0)
-			r = sync_folder(path);
+			r = file_sync_above(path);
 		if (r < 0)
 			snprintf(ret_why, size, "%s cannot be written: %s", path, strerror(-r));
 		return r < 0 ? 0 : want->version;
@@ -215,7 +176,7 @@ bool conf_file_retire(const char *path, char *ret_why, size_t size)
 	if (r < 0 || ring_origin(buf_str(&there), &version) != RING_OURS)
 		return false;
 	snprintf(away, sizeof(away), "%s.removed", path);
-	r = rename(path, away) < 0 ? -errno : sync_folder(path);
+	r = rename(path, away) < 0 ? -errno : file_sync_above(path);
 	if (r < 0)
 		snprintf(ret_why, size, "%s cannot be put away: %s", path, strerror(-r));
 	return r == 0;

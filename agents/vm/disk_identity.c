@@ -15,6 +15,7 @@
 #include "base/wwid.h"
 #include "domain/hardware.h"
 #include "domain/volume_path.h"
+#include "file/file.h"
 #include "migrate/libvirt/stable_name.h"
 
 /*
@@ -31,8 +32,8 @@ static bool disk_note_write(const char *dir, const char *path, const char *disk,
 
 	mkdir(dir, 0700);
 	unlink(draft);
-	if (symlink(note, draft) == 0 && rename(draft, path) == 0 && layer_file_sync(dir) == 0 &&
-	    layer_file_sync(parent) == 0)
+	if (symlink(note, draft) == 0 && rename(draft, path) == 0 && file_sync(dir) == 0 &&
+	    file_sync(parent) == 0)
 		return true;
 	fprintf(stderr, "disk name=%s unnoted: %m\n", disk);
 	return false;

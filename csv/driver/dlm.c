@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "csv/driver/driver.h"
+#include "file/file.h"
 #include "messages/volume.h"
 #include "process/cmap_text.h"
 #include "process/run.h"
@@ -89,6 +90,14 @@ static int write_conf(const char *root, const char *path, const char *program)
 {
 	_cleanup_(freep) char *dir = mem_printf("%s/etc/dlm", root);
 	_cleanup_(freep) char *fresh = mem_printf("%s.clusterd", path);
+	_cleanup_(freep) char *text = mem_printf(
+		"# Written by clusterd for its gfs2 volumes: locks of a node that is gone are "
+		"free when it has been cut off.\n"
+		"enable_fencing=1\n"
+		"enable_concurrent_fencing=1\n"
+		"post_join_delay=3\n"
+		"fence_all %s\n",
+		program);
 	int fd, r;
 
 	if (mkdir(dir, 0755) < 0 && errno != EEXIST)
@@ -96,17 +105,7 @@ static int write_conf(const char *root, const char *path, const char *program)
 	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 	if (fd < 0)
 		return -errno;
-	r = dprintf(fd,
-		    "# Written by clusterd for its gfs2 volumes: locks of a node that is gone are "
-		    "free when it has been cut off.\n"
-		    "enable_fencing=1\n"
-		    "enable_concurrent_fencing=1\n"
-		    "post_join_delay=3\n"
-		    "fence_all %s\n",
-		    program) < 0 ||
-			    fsync(fd) < 0
-		    ? -EIO
-		    : 0;
+	r = file_write_synced(fd, text, strlen(text)) < 0 ? -EIO : 0;
 	close(fd);
 	if (r == 0 && rename(fresh, path) < 0)
 		r = -errno;

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "csv/driver/lun_path.h"
+#include "file/file.h"
 #include "messages/volume.h"
 #include "process/clock.h"
 #include "process/run.h"
@@ -77,7 +78,7 @@ static int replace_file(const char *path, const char *text)
 
 	if (fd < 0)
 		return -errno;
-	if (write(fd, text, strlen(text)) != (ssize_t)strlen(text) || fsync(fd) < 0)
+	if (file_write_synced(fd, text, strlen(text)) < 0)
 		r = -EIO;
 	close(fd);
 	if (r == 0 && rename(fresh, path) < 0)

@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "csv/storage/lun_device.h"
+#include "file/file.h"
 #include "messages/volume.h"
 #include "process/clock.h"
 #include "process/run.h"
@@ -382,7 +383,7 @@ static int replace_record(const char *root, const char *target, const char *path
 
 	if (fd < 0)
 		return -errno;
-	if (write(fd, text->data, text->len) != (ssize_t)text->len || fsync(fd) < 0)
+	if (file_write_synced(fd, text->data, text->len) < 0)
 		r = -EIO;
 	close(fd);
 	if (r == 0 && rename(fresh, path) < 0)

@@ -18,6 +18,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 
 enum {
@@ -34,13 +35,6 @@ struct running {
 	int pidfd;
 	int in, out, err; /* our ends; -1: closed */
 };
-
-static void close_fd(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-	*fd = -1;
-}
 
 /* ---------------------------------------------------------------- birth */
 
@@ -115,8 +109,8 @@ static int child_spawn(const struct run *run, enum group group, const int fds[3]
 
 static void close_pair(int pair[2])
 {
-	close_fd(&pair[0]);
-	close_fd(&pair[1]);
+	closep(&pair[0]);
+	closep(&pair[1]);
 }
 
 int run_start(const struct run *run, struct running **ret)
@@ -162,7 +156,7 @@ static void pipe_read_text(int *fd, struct buf *to, size_t max)
 	if (n < 0 && errno == EINTR)
 		return;
 	if (n <= 0) {
-		close_fd(fd);
+		closep(fd);
 		return;
 	}
 	if (to->len < max)
@@ -255,10 +249,10 @@ static void end_and_free(struct running *child, struct run_result *result)
 	if (result->timed_out || !child->run.leaves_processes)
 		kill(-child->pid, SIGKILL);
 	child_reap(child, result);
-	close_fd(&child->in);
-	close_fd(&child->out);
-	close_fd(&child->err);
-	close_fd(&child->pidfd);
+	closep(&child->in);
+	closep(&child->out);
+	closep(&child->err);
+	closep(&child->pidfd);
 	free(child);
 }
 
@@ -282,7 +276,7 @@ static int give_input(struct running *child, const void *input, size_t len)
 		sigtimedwait(&broken_pipe, NULL, &no_time);
 	}
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	close_fd(&child->in);
+	closep(&child->in);
 	return r;
 }
 
@@ -374,11 +368,11 @@ int run_detached(const struct argv *argv, size_t max, struct buf *ret_output)
 	r = null < 0 || pipe2(out, O_CLOEXEC) < 0 ? -errno : 0;
 	if (r == 0)
 		r = child_spawn(&run, OWN_SESSION, (int[]){ null, out[1], out[1] }, &pid);
-	close_fd(&null);
-	close_fd(&out[1]);
+	closep(&null);
+	closep(&out[1]);
 	while (r == 0 && out[0] >= 0)
 		pipe_read_text(&out[0], ret_output, max);
-	close_fd(&out[0]);
+	closep(&out[0]);
 	return r;
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 enum {
 	READ_MAX = 64 << 10,  /* of what was written last; a guest's end is a few lines */
@@ -111,12 +112,6 @@ bool final_status_says_confirmed(const char *record, size_t len, pid_t pid)
 	}
 	xmlFreeDoc(doc);
 	return confirmed;
-}
-
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
 }
 
 /* The last of what a file has behind that place, max at most; 0: nothing. NULL: no such file. */

@@ -16,6 +16,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "migrate/libvirt/known_processes.h"
 #include "migrate/libvirt/process_origin.h"
 #include "process/clock.h"
@@ -33,12 +34,6 @@ enum { IS_EXITING = 0x4, IS_OF_KERNEL = 0x200000 };
 enum { TCG_RAN_NS = 10 * 1000 * 1000 };
 
 DEFINE_CLEANUP(DIR *, closedir);
-
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
 
 /* The uuid of the guest whose process this is, and its length; NULL: of none. */
 static const char *guest_of_cmdline(const char *cmdline, size_t len, size_t *ret_len)

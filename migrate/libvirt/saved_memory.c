@@ -13,6 +13,7 @@
 
 #include "base/mem.h"
 #include "domain/device/genid.h"
+#include "file/file.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/domain_state.h"
@@ -30,12 +31,6 @@ enum {
 };
 
 static const char state_dir[] = "/.clusterd/state/";
-
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
 
 bool saved_memory_path_ok(const char *path)
 {
@@ -72,21 +67,12 @@ static void parent_of(const char *path, char *out)
 	snprintf(out, PATH_SIZE, "%.*s", (int)(strrchr(path, '/') - path), path);
 }
 
-static int image_path_sync(const char *path, int flags)
-{
-	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
-
-	if (fd < 0 || fsync(fd) < 0)
-		return -errno;
-	return 0;
-}
-
 static int sync_parent(const char *path)
 {
 	char dir[PATH_SIZE];
 
 	parent_of(path, dir);
-	return image_path_sync(dir, O_DIRECTORY);
+	return file_sync_with(dir, O_DIRECTORY);
 }
 
 /* Durable, as what is in it will have to be. */
@@ -149,7 +135,7 @@ static void judge_saved(const char *path, const char *error, struct outcome *ret
 	int r = saved_memory_look(path, &state);
 
 	if (r == 0 && state == IMAGE_COMPLETE) {
-		r = image_path_sync(path, 0);
+		r = file_sync_with(path, 0);
 		if (r == 0)
 			r = sync_parent(path);
 		if (r == 0 && stat(path, &st) < 0)
@@ -516,7 +502,7 @@ int saved_memory_keep(const char *path)
 	if (r == 0 && state != IMAGE_COMPLETE)
 		r = -ENODATA;
 	if (r == 0)
-		r = image_path_sync(path, 0);
+		r = file_sync_with(path, 0);
 	return r < 0 ? r : sync_parent(path);
 }
 

@@ -16,6 +16,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "process/run.h"
 
 enum { CREATE_MS = 60000, CREATE_ERRORS_MAX = 300 };
@@ -35,12 +36,6 @@ struct qcow2_start {
 	uint64_t incompatible;	/* from version 3 on */
 };
 enum { QCOW2_HAS_DATA_FILE = 1 << 2 };
-
-static void copy_fd_close(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
 
 static int say_error(struct buf *why, const char *verb, const char *path, int error)
 {
@@ -79,7 +74,7 @@ static int is_tagged(const char *path, const char *tag)
 static int sync_directory(const Wire__CarriedDisk *disk, struct buf *why)
 {
 	_cleanup_(freep) char *directory = directory_of(disk);
-	int r = layer_file_sync(directory);
+	int r = file_sync(directory);
 
 	return r < 0 ? say_error(why, "synced", directory, r) : 0;
 }
@@ -89,7 +84,7 @@ static int sync_directory(const Wire__CarriedDisk *disk, struct buf *why)
 /* QEMU copies what the guest sees, and nothing else that an image holds. NULL: nothing is lost. */
 static const char *qcow2_obstacle(const char *path, uint64_t *ret_size)
 {
-	_cleanup_(copy_fd_close) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	struct qcow2_start start;
 
 	if (fd < 0 || pread(fd, &start, sizeof(start), 0) != sizeof(start) ||
@@ -247,7 +242,7 @@ static int make_file(const struct disk_copy *copy, size_t at, struct buf *why)
 		return r;
 	if (lchown(tag, disk->uid, disk->gid) < 0 || chmod(tag, disk->mode & 0666) < 0)
 		return say_error(why, "given its owner", disk->file, -errno);
-	r = layer_file_sync(tag);
+	r = file_sync(tag);
 	if (r == 0 && link(tag, disk->file) < 0)
 		r = -errno;
 	if (r == -EEXIST)
@@ -278,7 +273,7 @@ int disk_copy_confirm(const struct disk_copy *copy, struct buf *why)
 	for (size_t i = 0; i < copy->carry->n_disks; i++) {
 		const Wire__CarriedDisk *disk = copy->carry->disks[i];
 		_cleanup_(freep) char *tag = tag_of(copy, i);
-		int r = layer_file_sync(disk->file);
+		int r = file_sync(disk->file);
 
 		/* A forced cluster may not know that this copy is gone, and deletes none. */
 		if (r == -ENOENT && copy->carry->keeps_both)
@@ -296,7 +291,7 @@ int disk_copy_confirm(const struct disk_copy *copy, struct buf *why)
 /* QEMU and its tools lock bytes of each image that they have open. */
 static bool is_locked(const char *path)
 {
-	_cleanup_(copy_fd_close) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 
 	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;

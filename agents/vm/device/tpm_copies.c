@@ -15,46 +15,13 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 enum {
 	STATE_MAX = 1 << 20, /* libtpms has less than 200 KiB */
 	HEADER_SIZE = 10,    /* swtpm's, which ends with the size of the file */
 	LEVELS = 3,	     /* .clusterd/tpm/UUID, and swtpm/UUID/tpm2 */
 };
-
-static void close_state(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
-
-static char *directory_above(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return mem_strndup(path, slash ? (size_t)(slash - path) : 0);
-}
-
-static int sync_above(const char *path)
-{
-	_cleanup_(freep) char *above = directory_above(path);
-	_cleanup_(close_state) int fd = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
-}
-
-/* Makes no more than so many levels: never the directory of a volume that is not there. */
-static int make_levels(const char *directory, unsigned levels, mode_t mode)
-{
-	_cleanup_(freep) char *above = directory_above(directory);
-	int r = levels > 1 ? make_levels(above, levels - 1, mode) : 0;
-
-	if (r < 0)
-		return r;
-	if (mkdir(directory, mode) < 0)
-		return errno == EEXIST ? 0 : -errno;
-	return chmod(directory, mode) < 0 ? -errno : sync_above(directory);
-}
 
 static bool state_is_whole(const struct buf *state)
 {
@@ -70,33 +37,23 @@ static bool state_is_whole(const struct buf *state)
 /* The node's directory belongs to swtpm's user, who may have put anything there. */
 static int state_read(const char *path, struct buf *out)
 {
-	_cleanup_(close_state) int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	char part[8192];
-	ssize_t n = 0;
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	int r;
 
 	if (fd < 0)
 		return errno == ENOENT ? -ENODATA : -errno;
-	while (out->len <= STATE_MAX && (n = read(fd, part, sizeof(part))) > 0)
-		buf_append(out, part, (size_t)n);
-	if (n < 0)
-		return -errno;
-	return out->len <= STATE_MAX && state_is_whole(out) ? 0 : -EBADMSG;
+	r = file_read(fd, STATE_MAX, out);
+	return r == -EFBIG || (r == 0 && !state_is_whole(out)) ? -EBADMSG : r;
 }
 
 static int state_write(const char *path, const struct buf *state)
 {
 	_cleanup_(freep) char *fresh = mem_printf("%s.new", path);
-	_cleanup_(close_state) int fd = -1;
-	ssize_t n;
+	_cleanup_(closep) int fd = -1;
 
 	unlink(fresh);
 	fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	n = fd < 0 ? -1 : write(fd, state->data, state->len);
-	if (n >= 0 && (size_t)n < state->len)
-		return -ENOSPC;
-	if (n < 0 || fsync(fd) < 0 || rename(fresh, path) < 0)
-		return -errno;
-	return sync_above(path);
+	return fd < 0 ? -errno : file_replace(fd, fresh, path, state->data, state->len);
 }
 
 /* The highest numbers below a limit; 0: there is none. */
@@ -106,7 +63,7 @@ struct highest {
 
 static int note_copy(DIR *dir, const char *name, uint64_t below, struct highest *highest)
 {
-	_cleanup_(close_state) int fd = -1;
+	_cleanup_(closep) int fd = -1;
 	struct stat st;
 	uint64_t number;
 
@@ -162,7 +119,7 @@ int tpm_copies_read(const char *directory, struct buf *state)
 int tpm_copies_fetch(const char *directory, const char *local)
 {
 	_cleanup_(buf_free) struct buf state = { 0 }, before = { 0 };
-	_cleanup_(freep) char *home = directory_above(local);
+	_cleanup_(freep) char *home = file_path_above(local);
 	_cleanup_(freep) char *aside = mem_printf("%s.replaced", home);
 	int r = tpm_copies_read(directory, &state);
 
@@ -175,16 +132,16 @@ int tpm_copies_fetch(const char *directory, const char *local)
 	}
 	/* libvirt gives the directory and its files to swtpm's user at each start. */
 	if (r == 0)
-		r = make_levels(home, LEVELS, 0711);
+		r = file_make_directories(home, LEVELS, 0711, FILE_MODE_EXACT);
 	return r < 0 ? r : state_write(local, &state);
 }
 
 int tpm_copies_claim(const char *directory, char **ret_copy)
 {
-	_cleanup_(close_state) int fd = -1;
+	_cleanup_(closep) int fd = -1;
 	_cleanup_(freep) char *copy = NULL;
 	struct highest highest;
-	int r = make_levels(directory, LEVELS, 0700);
+	int r = file_make_directories(directory, LEVELS, 0700, FILE_MODE_EXACT);
 
 	if (r == 0)
 		r = find_highest(directory, UINT64_MAX, &highest);
@@ -192,7 +149,7 @@ int tpm_copies_claim(const char *directory, char **ret_copy)
 		return r;
 	copy = copy_path(directory, highest.claimed + 1);
 	fd = open(copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	r = fd < 0 ? -errno : sync_above(copy);
+	r = fd < 0 ? -errno : file_sync_above(copy);
 	if (r == 0)
 		*ret_copy = steal_ptr(copy);
 	return r;
@@ -200,7 +157,7 @@ int tpm_copies_claim(const char *directory, char **ret_copy)
 
 static void drop_old_copies(const char *copy)
 {
-	_cleanup_(freep) char *directory = directory_above(copy);
+	_cleanup_(freep) char *directory = file_path_above(copy);
 	struct highest before;
 	uint64_t own, kept;
 

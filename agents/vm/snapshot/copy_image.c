@@ -12,6 +12,7 @@
 #include "agents/vm/snapshot/layer_file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/spare_space.h"
 
 /* In percent of the volume: so much is left when the copy is given up. */
@@ -49,7 +50,7 @@ static int make_vm_directory(const char *directory)
 	struct stat st;
 
 	if (mkdir(directory, SEARCH_ONLY) == 0)
-		return chmod(directory, SEARCH_ONLY) < 0 ? -errno : layer_file_sync(above);
+		return chmod(directory, SEARCH_ONLY) < 0 ? -errno : file_sync(above);
 	if (errno != EEXIST || lstat(directory, &st) < 0)
 		return -errno;
 	return S_ISDIR(st.st_mode) ? 0 : -ENOTDIR;

@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/device/changes_file.h"
+#include "file/file.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/image_tool.h"
 #include "process/run.h"
@@ -34,28 +35,11 @@ struct mark {
 	uint32_t generation;
 };
 
-static void layer_fd_close(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
-
 DEFINE_CLEANUP(DIR *, closedir);
-
-int layer_file_sync(const char *path)
-{
-	_cleanup_(layer_fd_close) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
-}
 
 static int sync_directory_of(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	_cleanup_(freep) char *directory =
-		slash ? mem_strndup(path, (size_t)(slash - path) + 1) : NULL;
-
-	return directory ? layer_file_sync(directory) : -EINVAL;
+	return strchr(path, '/') ? file_sync_above(path) : -EINVAL;
 }
 
 /* Hidden, so that nothing takes a half-made file for an image (snapshot_overlay.h). */
@@ -104,7 +88,7 @@ static int publish_image(const char *draft, const char *top, const struct stat *
 
 	take_owner(draft, below);
 	utimensat(AT_FDCWD, draft, times, 0);
-	r = layer_file_sync(draft);
+	r = file_sync(draft);
 	if (r == 0 && link(draft, top) < 0 && errno != EEXIST)
 		r = -errno;
 	unlink(draft);
@@ -159,7 +143,7 @@ int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret
 static bool reserves_quickly(const char *draft)
 {
 	enum { MAGIC_OF_GFS2 = 0x01161970 };
-	_cleanup_(layer_fd_close) int fd =
+	_cleanup_(closep) int fd =
 		open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	struct statfs fs;
 
@@ -231,7 +215,7 @@ int layer_file_relink(const char *image, const char *below, char *ret_why, size_
 static int replace_file(const char *path, const void *data, size_t len, const struct stat *like)
 {
 	_cleanup_(freep) char *draft = draft_path(path);
-	_cleanup_(layer_fd_close) int fd = -1;
+	_cleanup_(closep) int fd = -1;
 	ssize_t n;
 
 	unlink(draft);
@@ -253,7 +237,7 @@ int layer_file_write(const char *path, const char *text)
 
 int layer_file_copy(const char *from, const char *to)
 {
-	_cleanup_(layer_fd_close) int fd = open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	_cleanup_(closep) int fd = open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	_cleanup_(freep) char *data = NULL;
 	struct stat st;
 	ssize_t n;
@@ -292,7 +276,7 @@ int layer_file_delete(const char *path)
 int layer_file_mark(const char *top, uint64_t generation)
 {
 	const struct mark mark = { { 'G', 'O', 'N', 'E' }, htobe32((uint32_t)generation) };
-	_cleanup_(layer_fd_close) int fd = open(top, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+	_cleanup_(closep) int fd = open(top, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
 
 	if (fd < 0)
 		return -errno;
@@ -302,7 +286,7 @@ int layer_file_mark(const char *top, uint64_t generation)
 
 int layer_file_read_mark(const char *top, uint64_t generation, enum layer_mark *ret)
 {
-	_cleanup_(layer_fd_close) int fd = open(top, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	_cleanup_(closep) int fd = open(top, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct mark mark = { 0 };
 
 	if (fd < 0)

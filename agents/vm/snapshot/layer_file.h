@@ -31,7 +31,6 @@ int layer_file_relink(const char *image, const char *below, char *ret_why, size_
 int layer_file_write(const char *path, const char *text);
 /* The same with the content of another file, and with its owner. */
 int layer_file_copy(const char *from, const char *to);
-int layer_file_sync(const char *path);
 /* A file that is not there counts as deleted. Its file of changes goes, too. */
 int layer_file_delete(const char *path);
 

@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/device/disk_image.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "process/merge_space.h"
 
@@ -83,9 +84,9 @@ static void finish_merge(struct merge *merge, const char *above)
 	int r = await_top_closed(merge);
 
 	if (r == 0)
-		r = layer_file_sync(merge->layer->below);
+		r = file_sync(merge->layer->below);
 	if (r == 0)
-		r = *above ? layer_file_sync(above)
+		r = *above ? file_sync(above)
 			   : layer_file_mark(merge->layer->top,
 					     work->request->body->domain->generation);
 	if (r != 0)
@@ -130,7 +131,7 @@ static bool is_still_on_top(struct merge *merge)
 			    "disk %s is on", merge->layer->target);
 		return false;
 	}
-	r = layer_file_sync(merge->layer->below);
+	r = file_sync(merge->layer->below);
 	if (r == 0)
 		r = layer_file_mark(top, generation);
 	if (r < 0)
