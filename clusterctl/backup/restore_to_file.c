@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
+#include "file/file.h"
 
 static bool refuse_file(const char *path, int error, struct ctl_error *ret_error)
 {
@@ -62,17 +63,10 @@ static bool has_room(const struct restore *restore, struct ctl_error *ret_error)
 /* NFS cannot rename without replacing, and FAT has no links. */
 static int move_to_new_name(const char *from, const char *to, const char *directory)
 {
-	int r = 0, fd;
-
 	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) < 0 &&
 	    (errno != EINVAL || link(from, to) < 0))
 		return -errno;
-	fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) < 0)
-		r = -errno;
-	if (fd >= 0)
-		close(fd);
-	return r;
+	return file_sync_with(directory, O_DIRECTORY);
 }
 
 static bool write_image(struct restore *restore, const char *directory, struct ctl_error *ret_error)

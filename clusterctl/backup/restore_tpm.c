@@ -12,31 +12,9 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 
 enum { LEVELS = 3 }; /* .clusterd/tpm/UUID */
-
-static int sync_directory(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int r = fd < 0 || fsync(fd) < 0 ? -errno : 0;
-
-	if (fd >= 0)
-		close(fd);
-	return r;
-}
-
-static int make_below_volume(const char *directory, unsigned levels)
-{
-	_cleanup_(freep) char *above =
-		mem_strndup(directory, (size_t)(strrchr(directory, '/') - directory));
-	int r = levels > 1 && strchr(above, '/') ? make_below_volume(above, levels - 1) : 0;
-
-	if (r < 0)
-		return r;
-	if (mkdir(directory, 0700) < 0)
-		return errno == EEXIST ? 0 : -errno;
-	return sync_directory(above);
-}
 
 /* A copy that is claimed and not written is empty. */
 static int find_latest(const char *directory, uint64_t *ret_claimed, uint64_t *ret_written)
@@ -66,15 +44,12 @@ static int find_latest(const char *directory, uint64_t *ret_claimed, uint64_t *r
 static int write_copy(const char *copy, const struct buf *state)
 {
 	_cleanup_(freep) char *fresh = mem_printf("%s.XXXXXX", copy);
-	int fd = mkostemp(fresh, O_CLOEXEC), r = 0;
-	ssize_t n;
+	int fd = mkostemp(fresh, O_CLOEXEC), r;
 
 	if (fd < 0)
 		return -errno;
-	n = write(fd, state->data, state->len);
-	if (n >= 0 && (size_t)n < state->len)
-		r = -ENOSPC;
-	else if (n < 0 || fsync(fd) < 0 || link(fresh, copy) < 0)
+	r = file_write_synced(fd, state->data, state->len);
+	if (r == 0 && link(fresh, copy) < 0)
 		r = -errno;
 	close(fd);
 	unlink(fresh);
@@ -86,7 +61,7 @@ int restore_tpm_put(const char *directory, const struct buf *state, char **ret_c
 {
 	_cleanup_(freep) char *copy = NULL, *before = NULL;
 	uint64_t claimed = 0, written = 0;
-	int r = make_below_volume(directory, LEVELS);
+	int r = file_make_directories(directory, LEVELS, 0700, FILE_MODE_MASKED);
 
 	if (r == 0)
 		r = find_latest(directory, &claimed, &written);
@@ -103,7 +78,7 @@ int restore_tpm_put(const char *directory, const struct buf *state, char **ret_c
 	copy = mem_printf("%s/%" PRIu64, directory, claimed + 1);
 	r = write_copy(copy, state);
 	if (r == 0)
-		r = sync_directory(directory);
+		r = file_sync_with(directory, O_DIRECTORY);
 	if (r < 0)
 		return r;
 	*ret_copy = steal_ptr(copy);

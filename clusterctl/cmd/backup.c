@@ -2,7 +2,6 @@
 /* backup: writes a copy of the store, which the daemon has checked, to a file. */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,23 +14,9 @@
 #include "clusterctl/client/session.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
+#include "file/file.h"
 
 enum { BLOCK = 64 * 1024 };
-
-static int backup_write_block(int fd, const uint8_t *data, size_t size)
-{
-	while (size > 0) {
-		ssize_t n = write(fd, data, size);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			data += n;
-			size -= (size_t)n;
-		}
-	}
-	return 0;
-}
 
 static int backup_copy(int from, int to, json_int_t *ret_size)
 {
@@ -44,7 +29,7 @@ static int backup_copy(int from, int to, json_int_t *ret_size)
 
 		if (n == 0)
 			break;
-		error = n < 0 ? -errno : backup_write_block(to, block, (size_t)n);
+		error = n < 0 ? -errno : file_write_all(to, block, (size_t)n);
 		total += n > 0 ? n : 0;
 	}
 	if (!error && fsync(to) < 0)
@@ -69,19 +54,6 @@ static int backup_verify(int from, int to, json_int_t size)
 	return 0;
 }
 
-static int sync_dir(const char *path)
-{
-	_cleanup_(freep) char *copy_of = mem_strdup(path);
-	int fd = open(dirname(copy_of), O_RDONLY | O_DIRECTORY | O_CLOEXEC), error = 0;
-
-	if (fd < 0)
-		return -errno;
-	if (fsync(fd) < 0)
-		error = -errno;
-	close(fd);
-	return error;
-}
-
 /* A file that appeared there meanwhile is not lost either. */
 static int give_name(const char *from, const char *path, bool replace)
 {
@@ -89,7 +61,7 @@ static int give_name(const char *from, const char *path, bool replace)
 		return -errno;
 	if (!replace)
 		unlink(from);
-	return sync_dir(path);
+	return file_sync_above(path);
 }
 
 static int backup_save(int file, json_int_t size, const char *path, bool replace)

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/soak/large_guest.h"
@@ -79,16 +78,12 @@ int soak_guest_write_disk(const char *path, bool is_device, bool is_large, uint3
 	_cleanup_(freep) uint8_t *disk = mem_array(SOAK_DISK_BYTES, 1);
 	_cleanup_(closep) int fd =
 		open(path, O_WRONLY | O_CLOEXEC | (is_device ? 0 : O_CREAT | O_EXCL), 0600);
-	ssize_t n;
 
 	if (fd < 0)
 		return -errno;
 	memcpy(disk, is_large ? soak_large_guest_sector() : soak_boot_sector, SECTOR);
 	memcpy(disk + KEY_AT, &key, sizeof(key));
-	n = write(fd, disk, SOAK_DISK_BYTES);
-	if (n < 0 || fsync(fd) < 0)
-		return -errno;
-	return n == SOAK_DISK_BYTES ? 0 : -ENOSPC;
+	return file_write_synced(fd, disk, SOAK_DISK_BYTES);
 }
 
 void soak_guest_define(const struct soak_machine *machine, struct buf *xml)

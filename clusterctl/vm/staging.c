@@ -3,6 +3,7 @@
 
 #include "base/argv.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -252,12 +253,7 @@ int staging_free_bytes(const struct incoming *incoming, uint64_t *ret)
 
 static int staging_sync_path(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	int r = fd < 0 || fsync(fd) < 0 ? -errno : 0;
-
-	if (fd >= 0)
-		close(fd);
-	return r;
+	return file_sync_with(path, O_NOFOLLOW);
 }
 
 /* The path of a volume may be a link. */

@@ -3,10 +3,12 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 json_t *warm_progress_read(const char *directory)
@@ -22,17 +24,13 @@ json_t *warm_progress_read(const char *directory)
 
 int warm_progress_write(const char *directory, const json_t *progress)
 {
-	int at = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), fd, r = 0;
+	_cleanup_(freep) char *path = mem_printf("%s/progress", directory);
+	_cleanup_(freep) char *draft = mem_printf("%s.new", path);
+	_cleanup_(freep) char *text = json_dumps(progress, JSON_INDENT(2));
+	_cleanup_(closep) int fd = -1;
 
-	if (at < 0)
-		return -errno;
-	fd = openat(at, "progress.new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
-		    0600);
-	if (fd < 0 || json_dumpfd(progress, fd, JSON_INDENT(2)) < 0 || fsync(fd) < 0 ||
-	    renameat(at, "progress.new", at, "progress") < 0 || fsync(at) < 0)
-		r = errno ? -errno : -EIO;
-	if (fd >= 0)
-		close(fd);
-	close(at);
-	return r;
+	if (!text)
+		return -EIO;
+	fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+	return fd < 0 ? -errno : file_replace(fd, draft, path, text, strlen(text));
 }
