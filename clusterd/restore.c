@@ -18,6 +18,7 @@
 #include "clusterd/core/state/state.h"
 #include "clusterd/runtime.h"
 #include "clusterd/store/backup.h"
+#include "file/file.h"
 #include "wire/limits.h"
 
 enum { PATH_BYTES = 300, COPY_BYTES = 64 * 1024, WHY_BYTES = 600 };
@@ -44,18 +45,6 @@ static void remove_dir(const char *dir)
 		unlink(path);
 	}
 	rmdir(dir);
-}
-
-static int fsync_path(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC), error = 0;
-
-	if (fd < 0)
-		return -errno;
-	if (fsync(fd) < 0)
-		error = -errno;
-	close(fd);
-	return error;
 }
 
 static int copy_bytes(int from, int to)
@@ -303,7 +292,7 @@ static int close_store(struct restore *restore)
 	if (lstat(path, &st) == 0 && st.st_size > 0)
 		return -EIO;
 	snprintf(path, sizeof(path), "%s/cluster.db", restore->dir);
-	return fsync_path(path);
+	return file_sync_with(path, 0);
 }
 
 int restore_finish(struct restore *restore, char *ret_why, size_t size)
@@ -316,7 +305,7 @@ int restore_finish(struct restore *restore, char *ret_why, size_t size)
 	if (!error && rename(from, to) < 0)
 		error = -errno;
 	if (!error)
-		error = fsync_path(restore->state_dir);
+		error = file_sync_with(restore->state_dir, 0);
 	if (error)
 		snprintf(ret_why, size, "The restored store cannot be moved to %s: %s", to,
 			 strerror(-error));

@@ -13,6 +13,7 @@
 #include <gnutls/gnutls.h>
 
 #include "base/mem.h"
+#include "file/file.h"
 
 enum { VERSION = 1, NONCE_SIZE = 12, TAG_SIZE = 16 };
 _Static_assert(SEAL_OVERHEAD == 1 + NONCE_SIZE + TAG_SIZE, "layout");
@@ -20,12 +21,6 @@ _Static_assert(SEAL_OVERHEAD == 1 + NONCE_SIZE + TAG_SIZE, "layout");
 struct secrets {
 	gnutls_aead_cipher_hd_t cipher;
 };
-
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
 
 /* ---------------------------------------------------------------- key file */
 
@@ -119,9 +114,10 @@ int secrets_make_key(const char *path)
 
 	if (fd < 0)
 		return -errno;
-	if (getrandom(key, sizeof(key), 0) != sizeof(key) || write(fd, key, sizeof(key)) !=
-	    sizeof(key) || fsync(fd) < 0)
+	if (getrandom(key, sizeof(key), 0) != sizeof(key))
 		error = errno ? -errno : -EIO;
+	else
+		error = file_write_synced(fd, key, sizeof(key)) ?: file_sync_above(path);
 	explicit_bzero(key, sizeof(key));
 	if (error)
 		unlink(path);

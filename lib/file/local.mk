@@ -8,3 +8,5 @@ noinst_LIBRARIES += %D%/libfile.a
 
 EXTRA_DIST += %D%/README.md
 
+unit_tests += tests/unit/file/test_file
+tests_unit_file_test_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync

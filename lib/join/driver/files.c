@@ -3,65 +3,30 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
 
 /* ---- folders ---- */
 
 /* libvirt's users have to get through them; keys are guarded by their own modes. */
 static int make_folders(const char *path)
 {
-	_cleanup_(freep) char *folder = mem_strdup(path);
+	_cleanup_(freep) char *folder = file_path_above(path);
 	mode_t before = umask(022);
-	int error = 0;
+	int error = file_make_directories(folder, UINT_MAX, 0755, FILE_MODE_MASKED);
 
-	for (char *at = strchr(folder + 1, '/'); at && !error; at = strchr(at + 1, '/')) {
-		*at = '\0';
-		if (mkdir(folder, 0755) < 0 && errno != EEXIST)
-			error = -errno;
-		*at = '/';
-	}
 	umask(before);
 	return error;
 }
 
-static int sync_folder(const char *path)
-{
-	_cleanup_(freep) char *folder = mem_strndup(path, (size_t)(strrchr(path, '/') - path) + 1);
-	_cleanup_(closep) int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
-}
-
 /* ---- files ---- */
-
-static int file_fill(int fd, const uint8_t *data, size_t len, mode_t mode, uid_t owner)
-{
-	if (fchmod(fd, mode) < 0 || (owner != (uid_t)-1 && fchown(fd, owner, (gid_t)-1) < 0))
-		return -errno;
-	while (len > 0) {
-		ssize_t n = write(fd, data, len);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			data += n;
-			len -= (size_t)n;
-		}
-	}
-	return fsync(fd) < 0 ? -errno : 0;
-}
 
 int files_write(const char *path, const void *data, size_t len, mode_t mode, uid_t owner)
 {
@@ -77,12 +42,12 @@ int files_write(const char *path, const void *data, size_t len, mode_t mode, uid
 	fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)
 		return -errno;
-	error = file_fill(fd, data, len, mode, owner);
-	if (!error && rename(part, path) < 0)
+	if (fchmod(fd, mode) < 0 || (owner != (uid_t)-1 && fchown(fd, owner, (gid_t)-1) < 0)) {
 		error = -errno;
-	if (error)
 		unlink(part);
-	return error ? error : sync_folder(path);
+		return error;
+	}
+	return file_replace(fd, part, path, data, len);
 }
 
 int files_read(const char *path, struct buf *ret)
@@ -126,5 +91,5 @@ int files_remove(const char *path)
 {
 	if (unlink(path) < 0)
 		return errno == ENOENT ? 0 : -errno;
-	return sync_folder(path);
+	return file_sync_above(path);
 }
