@@ -37,11 +37,11 @@ DAEMON_LIBS = clusterd/libclusterd.a lib/api/libapi.a lib/process/libprocess.a \
 	lib/file/libfile.a clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS)
 AGENT_LIBS = agents/libagents.a migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a \
 	csv/storage/libstorage.a validate/probe/libprobe.a lib/process/libprocess.a \
-	lib/file/libfile.a $(PURE_LIBS) $(COMMON_LIBS)
+	lib/image/libimage.a lib/file/libfile.a $(PURE_LIBS) $(COMMON_LIBS)
 CTL_LIBS = clusterctl/libclusterctl.a frontends/screen/libscreen.a lib/api/libapi.a placement/libplacement.a \
 	lib/join/driver/libjoindriver.a lib/join/libjoin.a validate/libvalidate.a backup/peer/libpeer.a \
 	backup/libbackup.a lib/process/libprocess.a \
-	lib/file/libfile.a $(COMMON_LIBS)
+	lib/image/libimage.a lib/file/libfile.a $(COMMON_LIBS)
 
 # The same for what the system gives.
 COMMON_EXT = $(PROTOBUFC_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
@@ -76,6 +76,7 @@ include lib/domain/local.mk
 include placement/local.mk
 include migrate/local.mk
 include lib/file/local.mk
+include lib/image/local.mk
 include lib/process/local.mk
 include lib/api/local.mk
 include backup/local.mk

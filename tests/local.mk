@@ -42,7 +42,7 @@ LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	clusterctl/libclusterctl.a lib/join/driver/libjoindriver.a agents/libagents.a frontends/screen/libscreen.a lib/api/libapi.a \
 	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a csv/storage/libstorage.a validate/probe/libprobe.a \
 	backup/peer/libpeer.a backup/libbackup.a lib/process/libprocess.a \
-	lib/file/libfile.a $(PURE_LIBS) $(COMMON_LIBS) \
+	lib/image/libimage.a lib/file/libfile.a $(PURE_LIBS) $(COMMON_LIBS) \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words \

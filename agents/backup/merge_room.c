@@ -6,8 +6,8 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "image/merge_space.h"
 #include "process/clock.h"
-#include "process/merge_space.h"
 
 enum {
 	LOOK_MS = 1000,

@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "process/image_tool.h"
+#include "image/image_tool.h"
 #include "process/run.h"
 #include "base/cleanup.h"
 #include "base/mem.h"

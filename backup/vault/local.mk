@@ -14,7 +14,7 @@ sbin_PROGRAMS += %D%/clusterd-vault
 	%D%/setup.h
 %C%_clusterd_vault_CPPFLAGS = $(AM_CPPFLAGS) -DVAULT_CONF_DIR=\"$(sysconfdir)/clusterd-vault\"
 %C%_clusterd_vault_LDADD = backup/peer/libpeer.a backup/libbackup.a lib/process/libprocess.a \
-	lib/file/libfile.a lib/base/libbase.a \
+	lib/image/libimage.a lib/file/libfile.a lib/base/libbase.a \
 	$(NBD_LIBS) $(GNUTLS_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) -lpthread
 
 %D%/clusterd-vault.service: %D%/clusterd-vault.service.in Makefile

@@ -18,7 +18,7 @@
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/vm/revert_files.h"
-#include "process/merge_space.h"
+#include "image/merge_space.h"
 #include "wire/limits.h"
 
 static json_t *snapshot_request(const struct cli_call *call, const char *verb)

@@ -8,7 +8,7 @@
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/image_complete.h"
 #include "clusterctl/vm/vhd.h"
-#include "process/image_tool.h"
+#include "image/image_tool.h"
 
 #include <endian.h>
 #include <errno.h>

@@ -34,7 +34,7 @@ struct image {
 };
 void image_free(struct image *image);
 
-/* For qemu-img with a disk of that size (process/image_tool.h); 0: it is not known yet. */
+/* For qemu-img with a disk of that size (image/image_tool.h); 0: it is not known yet. */
 struct subprocess_limits image_limits(uint64_t disk_bytes);
 
 /*

@@ -14,10 +14,6 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/cmap_text.h \
 	%D%/gzip.c \
 	%D%/gzip.h \
-	%D%/image_tool.c \
-	%D%/image_tool.h \
-	%D%/merge_space.c \
-	%D%/merge_space.h \
 	%D%/node_log.c \
 	%D%/node_log.h \
 	%D%/priority.c \
@@ -33,7 +29,6 @@ EXTRA_DIST += %D%/README.md
 
 unit_tests += \
 	tests/unit/process/test_clock \
-	tests/unit/process/test_merge_space \
 	tests/unit/process/test_node_log \
 	tests/unit/process/test_run \
 	tests/unit/process/test_spare_space

@@ -23,8 +23,8 @@
 #include "base/text.h"
 #include "domain/device/changes_file.h"
 #include "file/file.h"
+#include "image/image_tool.h"
 #include "migrate/libvirt/qemu_process.h"
-#include "process/image_tool.h"
 #include "process/run.h"
 
 enum { TOOL_ERRORS_MAX = 400 };

@@ -16,8 +16,8 @@
 #include "base/text.h"
 #include "domain/device/disk_image.h"
 #include "file/file.h"
+#include "image/merge_space.h"
 #include "process/clock.h"
-#include "process/merge_space.h"
 
 enum {
 	CLOSE_MS = 5000,	/* for QEMU to close the image that it has left */

@@ -4,8 +4,8 @@
  * disk: QEMU has a cache for each image of a chain, loads each bitmap whole, and may read all
  * tables.
  */
-#ifndef PROCESS_IMAGE_TOOL_H
-#define PROCESS_IMAGE_TOOL_H
+#ifndef IMAGE_IMAGE_TOOL_H
+#define IMAGE_IMAGE_TOOL_H
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how much a merge can make an image grow, with real images. */
-#include "process/merge_space.h"
+#include "image/merge_space.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -91,4 +91,4 @@ static void test_small_volume(void)
 	fake_root_remove(root);
 }
 
-UNIT_MAIN("process/merge_space", { "growth", test_growth }, { "small volume", test_small_volume })
+UNIT_MAIN("image/merge_space", { "growth", test_growth }, { "small volume", test_small_volume })

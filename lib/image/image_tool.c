@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "process/image_tool.h"
+#include "image/image_tool.h"
 
-#include <endian.h>
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "image/qcow2.h"
 
 /* A small disk has the limits of OpenStack. */
 enum { TIME_MS = 60000, CPU_S = 30, MEMORY_BYTES = 1 << 30 };
@@ -33,18 +32,9 @@ struct image_tool_limits image_tool_limits_for(uint64_t disk_bytes)
 
 struct image_tool_limits image_tool_limits_of(const char *path, const char *format)
 {
-	/* QEMU's docs/interop/qcow2 has the layout. */
-	struct {
-		char magic[4], between[20];
-		uint64_t size;
-	} head;
-	int fd = strcmp(format, "qcow2") == 0 ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
-	uint64_t bytes = 0;
+	struct qcow2_header header = { 0 };
 
-	if (fd >= 0 && read(fd, &head, sizeof(head)) == sizeof(head) &&
-	    memcmp(head.magic, "QFI\xfb", sizeof(head.magic)) == 0)
-		bytes = be64toh(head.size);
-	if (fd >= 0)
-		close(fd);
-	return image_tool_limits_for(bytes);
+	if (strcmp(format, "qcow2") == 0)
+		qcow2_read_path(path, QCOW2_NEED_SIZE, &header);
+	return image_tool_limits_for(header.size);
 }

@@ -3,8 +3,8 @@
  * The free space that a merge of a snapshot's images needs. The vm agent, the backup agent and
  * clusterctl all ask here, so that they agree. The functions block for as long as the volume does.
  */
-#ifndef PROCESS_MERGE_SPACE_H
-#define PROCESS_MERGE_SPACE_H
+#ifndef IMAGE_MERGE_SPACE_H
+#define IMAGE_MERGE_SPACE_H
 
 #include <stdbool.h>
 #include <stddef.h>

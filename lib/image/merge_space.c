@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "process/merge_space.h"
+#include "image/merge_space.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -16,6 +16,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "image/qcow2.h"
 
 enum {
 	SPARE_PERCENT = 5, /* of the volume, for what the guests write meanwhile */
@@ -28,48 +29,27 @@ enum {
 
 #define QCOW2_OFFSET UINT64_C(0x00fffffffffffe00)
 #define QCOW2_COMPRESSED (UINT64_C(1) << 62)
-#define QCOW2_EXTENDED_L2 (UINT64_C(1) << 4)
 
-/* The beginning of an image, as QEMU's docs/interop/qcow2 has it; numbers are big-endian. */
-struct qcow2_head {
-	char magic[4];
-	uint32_t version;
-	uint64_t backing_offset;
-	uint32_t backing_size, cluster_bits;
-	uint64_t size;
-	uint32_t encryption, l1_size;
-	uint64_t l1_offset, refcount_offset;
-	uint32_t refcount_clusters, snapshots;
-	uint64_t snapshots_offset;
-	uint64_t incompatible; /* from version 3 on */
-};
-
-static bool read_qcow2_head(const char *path, struct qcow2_head *ret)
+static bool read_qcow2_head(const char *path, struct qcow2_header *ret)
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	bool ok = fd >= 0 && read(fd, ret, sizeof(*ret)) == sizeof(*ret);
-
-	if (fd >= 0)
-		close(fd);
-	return ok && memcmp(ret->magic, "QFI\xfb", sizeof(ret->magic)) == 0 &&
-	       be32toh(ret->cluster_bits) >= CLUSTER_BITS_MIN &&
-	       be32toh(ret->cluster_bits) <= CLUSTER_BITS_MAX && be64toh(ret->size) <= INT64_MAX;
+	return qcow2_read_path(path, QCOW2_NEED_FEATURES, ret) && ret->size <= INT64_MAX &&
+	       ret->cluster_bits >= CLUSTER_BITS_MIN && ret->cluster_bits <= CLUSTER_BITS_MAX;
 }
 
 /* What below takes when all of the disk is written. The disk may have grown since the snapshot. */
 static uint64_t size_when_full(const struct merge_images *images, uint64_t length)
 {
-	struct qcow2_head head;
-	uint64_t size = read_qcow2_head(images->top, &head) ? be64toh(head.size) : 0;
+	struct qcow2_header head;
+	uint64_t size = read_qcow2_head(images->top, &head) ? head.size : 0;
 
 	if (strcmp(images->format, "raw") == 0)
 		return size > length ? size : length;
 	/* The clusters of an internal snapshot are not overwritten. */
 	if (!read_qcow2_head(images->below, &head) || head.snapshots)
 		return UINT64_MAX;
-	if (size < be64toh(head.size))
-		size = be64toh(head.size);
-	return size + (size >> be32toh(head.cluster_bits)) * TABLE_BYTES;
+	if (size < head.size)
+		size = head.size;
+	return size + (size >> head.cluster_bits) * TABLE_BYTES;
 }
 
 static uint64_t bytes_used(const struct stat *st)
@@ -96,17 +76,16 @@ int merge_space_measure(const struct merge_images *images, struct merge_space *r
 }
 
 /* True also if a table cannot be read. */
-static bool has_compressed_clusters(int fd, const struct qcow2_head *head)
+static bool has_compressed_clusters(int fd, const struct qcow2_header *head)
 {
-	size_t n = be32toh(head->l1_size), cluster = (size_t)1 << be32toh(head->cluster_bits);
-	bool is_extended = be32toh(head->version) >= 3 &&
-			   be64toh(head->incompatible) & QCOW2_EXTENDED_L2;
+	size_t n = head->l1_size, cluster = (size_t)1 << head->cluster_bits;
+	bool is_extended = head->incompatible & QCOW2_EXTENDED_L2;
 	_cleanup_(freep) uint64_t *l1 = NULL, *l2 = mem_array(1, cluster);
 
 	if (n > L1_ENTRIES_MAX)
 		return true;
 	l1 = mem_new_array(uint64_t, n + 1);
-	if (pread(fd, l1, n * sizeof(*l1), (off_t)be64toh(head->l1_offset)) !=
+	if (pread(fd, l1, n * sizeof(*l1), (off_t)head->l1_at) !=
 	    (ssize_t)(n * sizeof(*l1)))
 		return true;
 	for (size_t i = 0; i < n; i++) {
@@ -154,7 +133,7 @@ uint64_t merge_space_reusable(const struct merge_images *images)
 {
 	int fd = images->is_device ? -1 : open(images->below, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	uint64_t lost = UINT64_MAX;
-	struct qcow2_head head;
+	struct qcow2_header head;
 	struct stat st = { 0 };
 
 	if (fd < 0)
