@@ -19,6 +19,7 @@
 
 #include "base/mem.h"
 #include "file/file.h"
+#include "image/qemu_img.h"
 #include "process/run.h"
 
 enum { LISTEN_FD = 3, ERRORS_MAX = 400 };
@@ -188,17 +189,15 @@ static int make_file(const char *path, const char *backing, uint64_t size, struc
 	_cleanup_(argv_free) struct argv words = { 0 };
 	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX + 4096,
 				 .death_signal = SIGKILL };
+	const struct qemu_img_new image = { path, "qcow2", size, .options = "compat=1.1",
+					    .cluster_bytes = BACKUP_CLUSTER,
+					    .unopened_backing = *backing ? backing : NULL };
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), r;
 
 	if (fd < 0)
 		return backup_fail_at(why, -errno, path);
 	close(fd);
-	argv_add_all(&words, "qemu-img", "create", "-q", "-f", "qcow2", "-o", NULL);
-	argv_addf(&words, "compat=1.1,cluster_size=%d", BACKUP_CLUSTER);
-	if (*backing)
-		argv_add_all(&words, "-u", "-F", "qcow2", "-b", backing, NULL);
-	argv_add(&words, path);
-	argv_addf(&words, "%" PRIu64, size);
+	qemu_img_create(&words, QEMU_IMG_SEARCHED, &image);
 	r = run_program(&run, NULL, 0, RUN_FOREVER, &result);
 	if (r < 0)
 		return backup_fail(why, r, "qemu-img cannot be run: %s", strerror(-r));

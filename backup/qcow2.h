@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The header of a qcow2 image, read without QEMU, which would open the files that it names. */
+/* The images in a store: what their headers say, and which of them are accepted. */
 #ifndef BACKUP_QCOW2_H
 #define BACKUP_QCOW2_H
 

@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "domain/device/changes_file.h"
 #include "file/file.h"
+#include "image/qemu_img.h"
 #include "process/run.h"
 
 /* NFS may remember an earlier time and size until the file is opened. */
@@ -120,12 +121,11 @@ static bool is_recording(const char *name, const char *bitmap)
 	json_t *bitmaps, *one;
 	size_t i;
 
-	argv_add_all(&words, "qemu-img", "info", "--output=json", name, NULL);
+	qemu_img_info(&words, name, NULL);
 	if (run_program(&run, NULL, 0, RUN_FOREVER, &result) < 0 || !result.exited || result.status)
 		return false;
 	info = json_loads(buf_str(&result.output), 0, NULL);
-	if (json_unpack(info, "{s{s{so}}}", "format-specific", "data", "bitmaps", &bitmaps) < 0)
-		return false;
+	bitmaps = qemu_img_info_bitmaps(info);
 	json_array_foreach(bitmaps, i, one) {
 		const char *its_name, *flag;
 

@@ -14,6 +14,8 @@
 #include <jansson.h>
 
 #include "image/image_tool.h"
+#include "image/qcow2.h"
+#include "image/qemu_img.h"
 #include "process/run.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -24,7 +26,7 @@
 enum { GFS2_MAGIC = 0x01161970 }; /* linux/gfs2_ondisk.h */
 enum { OUTPUT_MAX = 1024 * 1024, ERRORS_MAX = 1000, CHAIN_MAX = 64 };
 
-static const char qemu_img[] = "/usr/bin/qemu-img";
+static const char qemu_img[] = QEMU_IMG_PATH;
 static const char clustered[] = "/clusterstorage"; /* where the cluster mounts volumes */
 
 void chain_free(struct chain *chain)
@@ -34,27 +36,13 @@ void chain_free(struct chain *chain)
 	free(chain->disks);
 }
 
-static uint64_t big_endian(const uint8_t *at, size_t bytes)
-{
-	uint64_t value = 0;
-
-	for (size_t i = 0; i < bytes; i++)
-		value = value << 8 | at[i];
-	return value;
-}
-
-/* docs/interop/qcow2.txt of QEMU: magic, version, backing file offset and size; features from 72.
- */
 enum chain_header chain_judge_header(const uint8_t *data, size_t size)
 {
-	enum { EXTERNAL_DATA = 1 << 2 };
+	struct qcow2_header header;
 
-	if (size < 72 || memcmp(data, "QFI\xfb", 4) != 0)
+	if (!qcow2_parse(data, size, QCOW2_NEED_V2, &header))
 		return CHAIN_NOT_QCOW2;
-	if (big_endian(data + 8, 8) != 0)
-		return CHAIN_BELOW;
-	if (big_endian(data + 4, 4) >= 3 && size >= 80 &&
-	    (big_endian(data + 72, 8) & EXTERNAL_DATA))
+	if (header.backing_at || (header.incompatible & QCOW2_HAS_DATA_FILE))
 		return CHAIN_BELOW;
 	return CHAIN_NONE;
 }
@@ -177,8 +165,7 @@ static int ask_qemu_img(Wire__Disk *disk, uint64_t timeout_ms, char *ret_why, si
 			   .cpu_s = limits.cpu_s };
 	int r;
 
-	argv_add_all(&argv, qemu_img, "info", "-U", "--backing-chain", "--output=json", "-f",
-		     disk->format, "--", disk->source, NULL);
+	qemu_img_info_chain(&argv, QEMU_IMG_OF_SYSTEM, disk->source, disk->format);
 	timeout_ms *= limits.slowness;
 	r = run_program(&run, NULL, 0, timeout_ms, &result);
 	if (r < 0)

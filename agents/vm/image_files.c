@@ -15,6 +15,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "domain/hardware.h"
+#include "image/qcow2.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "wire/message.h"
@@ -26,46 +27,30 @@ enum {
 
 /* ---------------------------------------------------------------- headers */
 
-static uint64_t header_number(const uint8_t *at, size_t bytes)
-{
-	uint64_t value = 0;
-
-	for (size_t i = 0; i < bytes; i++)
-		value = value << 8 | at[i];
-	return value;
-}
-
 static void header_text(const uint8_t *data, size_t size, uint64_t at, uint64_t len, char **into)
 {
-	if (!*into && len && at <= size && len <= size - at)
+	if (!*into && len && qcow2_bytes(data, size, at, len))
 		*into = mem_strndup((const char *)data + at, len);
 }
 
-/* The layout is in docs/interop/qcow2.txt of QEMU. */
 bool image_header_parse(const uint8_t *data, size_t size, struct image_header *ret)
 {
-	enum { V2_BYTES = 72, V3_BYTES = 104, EXTERNAL_DATA = 1 << 2 };
-	static const uint32_t backing_format = 0xe2792aca, data_file = 0x44415441;
-	bool is_v3, has_data;
-	uint64_t at;
+	struct qcow2_extension extension;
+	struct qcow2_header header;
+	struct qcow2_walk walk;
 
-	if (size < V3_BYTES || memcmp(data, "QFI\xfb", 4) != 0 || header_number(data + 4, 4) < 2)
+	if (!qcow2_parse(data, size, QCOW2_NEED_ALL, &header) || header.version < 2)
 		return false;
 	*ret = (struct image_header){ 0 };
-	is_v3 = header_number(data + 4, 4) >= 3;
-	has_data = is_v3 && (header_number(data + 72, 8) & EXTERNAL_DATA);
-	if (header_number(data + 8, 8))
-		header_text(data, size, header_number(data + 8, 8), header_number(data + 16, 4),
-			    &ret->backing);
-	at = is_v3 ? header_number(data + 100, 4) : V2_BYTES;
-	while (at + 8 <= size && header_number(data + at, 4)) {
-		uint64_t type = header_number(data + at, 4), len = header_number(data + at + 4, 4);
-
-		if (type == backing_format)
-			header_text(data, size, at + 8, len, &ret->backing_format);
-		else if (type == data_file && has_data)
-			header_text(data, size, at + 8, len, &ret->data);
-		at += 8 + (len + 7) / 8 * 8;
+	if (header.backing_at)
+		header_text(data, size, header.backing_at, header.backing_len, &ret->backing);
+	walk = (struct qcow2_walk){ data, header.extensions_at, size };
+	while (qcow2_walk_next(&walk, &extension)) {
+		if (extension.type == QCOW2_EXTENSION_BACKING_FORMAT)
+			header_text(data, size, extension.at, extension.len, &ret->backing_format);
+		else if (extension.type == QCOW2_EXTENSION_DATA_FILE &&
+			 (header.incompatible & QCOW2_HAS_DATA_FILE))
+			header_text(data, size, extension.at, extension.len, &ret->data);
 	}
 	return true;
 }

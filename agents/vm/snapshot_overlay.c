@@ -13,34 +13,17 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "image/qcow2.h"
 
-enum { HEADER_SIZE = 20, NAME_SIZE = 1024 };	/* the longest name that QEMU takes is 1023 bytes */
-
-static uint64_t big_endian(const uint8_t *at, size_t bytes)
-{
-	uint64_t value = 0;
-
-	for (size_t i = 0; i < bytes; i++)
-		value = value << 8 | at[i];
-	return value;
-}
+enum { NAME_SIZE = QCOW2_NAME_MAX + 1 };
 
 /* The name of the image below, as a qcow2 image has it; false: it is none, or there is none. */
 static bool read_backing(int fd, char ret[NAME_SIZE])
 {
-	uint8_t header[HEADER_SIZE];
-	uint64_t at, size;
+	struct qcow2_header header;
 
-	if (pread(fd, header, sizeof(header), 0) != sizeof(header) ||
-	    memcmp(header, "QFI\xfb", 4) != 0)
-		return false;
-	at = big_endian(header + 8, 8);
-	size = big_endian(header + 16, 4);
-	if (!at || !size || size >= NAME_SIZE || at > INT64_MAX ||
-	    pread(fd, ret, size, (off_t)at) != (ssize_t)size)
-		return false;
-	ret[size] = '\0';
-	return true;
+	return qcow2_read(fd, QCOW2_NEED_BACKING, &header) && header.backing_len &&
+	       qcow2_read_backing(fd, &header, ret) == header.backing_len;
 }
 
 bool overlay_names(const char *image, const char *below)

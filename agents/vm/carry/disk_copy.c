@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/carry/disk_copy.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,25 +16,12 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "file/file.h"
+#include "image/qcow2.h"
+#include "image/qemu_img.h"
 #include "process/run.h"
 
 enum { CREATE_MS = 60000, CREATE_ERRORS_MAX = 300 };
 enum { SPARE_BYTES = 64 << 20 };	/* a copy leaves this much free */
-
-/* The start of a qcow2 image, big-endian (QEMU, docs/interop/qcow2.rst). */
-struct qcow2_start {
-	char magic[4];
-	uint32_t version;
-	uint64_t backing_offset;
-	uint32_t backing_size, cluster_bits;
-	uint64_t size;
-	uint32_t crypt_method, l1_size;
-	uint64_t l1_offset, refcount_offset;
-	uint32_t refcount_clusters, snapshots;
-	uint64_t snapshots_offset;
-	uint64_t incompatible;	/* from version 3 on */
-};
-enum { QCOW2_HAS_DATA_FILE = 1 << 2 };
 
 static int say_error(struct buf *why, const char *verb, const char *path, int error)
 {
@@ -85,20 +71,19 @@ static int sync_directory(const Wire__CarriedDisk *disk, struct buf *why)
 static const char *qcow2_obstacle(const char *path, uint64_t *ret_size)
 {
 	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	struct qcow2_start start;
+	struct qcow2_header start;
 
-	if (fd < 0 || pread(fd, &start, sizeof(start), 0) != sizeof(start) ||
-	    memcmp(start.magic, "QFI\xfb", sizeof(start.magic)) != 0)
+	if (!qcow2_read(fd, QCOW2_NEED_FEATURES, &start))
 		return "cannot be read as a qcow2 image";
-	if (start.backing_offset)
+	if (start.backing_at)
 		return "has a backing file: make it one image first (virsh blockpull)";
 	if (start.snapshots)
 		return "has internal snapshots, which would be lost: delete them first";
-	if (start.crypt_method)
+	if (start.encryption)
 		return "is encrypted, and such an image is not copied";
-	if (be32toh(start.version) >= 3 && (be64toh(start.incompatible) & QCOW2_HAS_DATA_FILE))
+	if (start.incompatible & QCOW2_HAS_DATA_FILE)
 		return "keeps its data in a second file, and such an image is not copied";
-	*ret_size = be64toh(start.size);
+	*ret_size = start.size;
 	return NULL;
 }
 
@@ -211,12 +196,11 @@ static int create_image(const Wire__CarriedDisk *disk, const char *tag, struct b
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	const struct run run = { .argv = &argv, .errors_max = CREATE_ERRORS_MAX,
 				 .is_private = true, .death_signal = SIGKILL };
-	char size[24];
+	const char *format = strcmp(disk->format, "qcow2") == 0 ? "qcow2" : "raw";
+	const struct qemu_img_new image = { tag, format, disk->size };
 	int r;
 
-	snprintf(size, sizeof(size), "%" PRIu64, disk->size);
-	argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f",
-		     strcmp(disk->format, "qcow2") == 0 ? "qcow2" : "raw", "--", tag, size, NULL);
+	qemu_img_create(&argv, QEMU_IMG_OF_SYSTEM, &image);
 	r = run_program(&run, NULL, 0, CREATE_MS, &result);
 	if (r < 0)
 		return say_error(why, "run", "qemu-img", r);

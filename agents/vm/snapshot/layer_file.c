@@ -24,6 +24,7 @@
 #include "domain/device/changes_file.h"
 #include "file/file.h"
 #include "image/image_tool.h"
+#include "image/qemu_img.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/run.h"
 
@@ -99,7 +100,7 @@ static int add_bitmap(const char *image, uint64_t backup, char *ret_why, size_t 
 {
 	_cleanup_(argv_free) struct argv argv = { 0 };
 
-	argv_add_all(&argv, "/usr/bin/qemu-img", "bitmap", "--add", "-f", "qcow2", "--", image,
+	argv_add_all(&argv, QEMU_IMG_PATH, "bitmap", "--add", "-f", "qcow2", "--", image,
 		     NULL);
 	argv_addf(&argv, BITMAP_PREFIX "%" PRIu64, backup);
 	return run_qemu_img(&argv, image_tool_limits_of(image, "qcow2"), ret_why, size);
@@ -120,8 +121,8 @@ int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret
 	} else {
 		/* A draft that is left may be a second name of an image by now. */
 		unlink(draft);
-		argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", "qcow2", "-F",
-			     layer->format, "-b", layer->below, "--", draft, NULL);
+		qemu_img_create_overlay(&argv, QEMU_IMG_OF_SYSTEM, draft, layer->below,
+					layer->format);
 		r = run_qemu_img(&argv, image_tool_limits_of(layer->below, layer->format), why,
 				 sizeof(why));
 		/* A raw image loses the bitmap in the merge. */
@@ -155,18 +156,12 @@ static int create_empty(const char *draft, const char *format, uint64_t bytes,
 			uint32_t cluster_bytes, bool reserves, char *ret_why, size_t size)
 {
 	_cleanup_(argv_free) struct argv argv = { 0 };
+	struct qemu_img_new image = { draft, format, bytes, "preallocation=off", cluster_bytes };
 
 	unlink(draft);
-	argv_add_all(&argv, "/usr/bin/qemu-img", "create", "-q", "-f", format, "-o",
-		     reserves && reserves_quickly(draft) ? "preallocation=falloc"
-							 : "preallocation=off",
-		     NULL);
-	if (cluster_bytes) {
-		argv_add(&argv, "-o");
-		argv_addf(&argv, "cluster_size=%" PRIu32, cluster_bytes);
-	}
-	argv_add_all(&argv, "--", draft, NULL);
-	argv_addf(&argv, "%" PRIu64, bytes);
+	if (reserves && reserves_quickly(draft))
+		image.options = "preallocation=falloc";
+	qemu_img_create(&argv, QEMU_IMG_OF_SYSTEM, &image);
 	/* No image is read, and a reservation that takes long is given up. */
 	return run_qemu_img(&argv, image_tool_limits_for(0), ret_why, size);
 }
@@ -207,7 +202,7 @@ int layer_file_relink(const char *image, const char *below, char *ret_why, size_
 
 	if (overlay_names(image, below))
 		return 0;
-	argv_add_all(&argv, "/usr/bin/qemu-img", "rebase", "-u", "-t", "writeback", "-f", "qcow2",
+	argv_add_all(&argv, QEMU_IMG_PATH, "rebase", "-u", "-t", "writeback", "-f", "qcow2",
 		     "-F", "qcow2", "-b", below, "--", image, NULL);
 	return run_qemu_img(&argv, image_tool_limits_of(image, "qcow2"), ret_why, size);
 }
