@@ -13,13 +13,12 @@
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/edit.h"
+#include "image/qcow2.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { MAGIC_SIZE = 4 };
 
 static json_t *request_of(const struct cli_call *call, const char *verb)
 {
@@ -230,14 +229,9 @@ static const char *format_by_name(const char *path)
 
 static bool begins_as_qcow2(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	char magic[MAGIC_SIZE] = "";
-	bool is_qcow2 = fd >= 0 && read(fd, magic, MAGIC_SIZE) == MAGIC_SIZE &&
-			memcmp(magic, "QFI\xfb", MAGIC_SIZE) == 0;
+	struct qcow2_header header;
 
-	if (fd >= 0)
-		close(fd);
-	return is_qcow2;
+	return qcow2_read_path(path, QCOW2_NEED_MAGIC, &header);
 }
 
 /*

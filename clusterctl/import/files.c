@@ -3,6 +3,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "image/qcow2.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -129,7 +130,7 @@ bool import_files_find_exact(const char *description, const struct ova *ova, con
 
 static bool begins_as_image(const struct import_files *file)
 {
-	static const char *const marks[] = { "KDMV", "COWD", "# Disk DescriptorFile", "QFI\xfb" };
+	static const char *const marks[] = { "KDMV", "COWD", "# Disk DescriptorFile", QCOW2_MAGIC };
 	int fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	char head[32];
 	ssize_t n = fd < 0 ? -1 : pread(fd, head, sizeof(head), (off_t)file->offset);

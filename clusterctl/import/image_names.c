@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/import/image_names.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -14,19 +13,14 @@
 #include "base/mem.h"
 #include "clusterctl/vm/image_info.h"
 #include "file/file.h"
+#include "image/qcow2.h"
 
-/* Offsets and values of QEMU's docs/interop/qcow2. */
-enum {
-	AT_VERSION = 4, AT_BACKING = 8, AT_BACKING_LEN = 16, AT_HEADER_LEN = 100,
-	HEADER_V2 = 72, HEADER_V3 = 104, NAME_MAX_BYTES = 1023,
-	HEAD_BYTES = 0x8200,	/* libvirt reads so much */
-	EXTENSION_DATA_FILE = 0x44415441,
-};
-#define EXTENSION_BACKING_FORMAT 0xe2792acaU
+enum { HEAD_BYTES = 0x8200 }; /* libvirt reads so much */
 
 struct head {
 	uint8_t data[HEAD_BYTES];
 	size_t size;
+	struct qcow2_header qcow2; /* zeros in another format */
 };
 
 void image_names_free(struct image_names *names)
@@ -53,26 +47,19 @@ static int head_read(const char *path, struct head *ret)
 	if (n < 0)
 		return -errno;
 	ret->size = (size_t)n;
+	if (!qcow2_parse(ret->data, ret->size, QCOW2_NEED_ALL, &ret->qcow2))
+		ret->qcow2 = (struct qcow2_header){ 0 };
 	return 0;
 }
 
 static bool head_is_qcow2(const struct head *head)
 {
-	return head->size >= HEADER_V3 && memcmp(head->data, "QFI\xfb\0\0\0", 7) == 0 &&
-	       (head->data[7] == 2 || head->data[7] == 3);
-}
-
-static uint32_t head_number(const struct head *head, uint64_t at)
-{
-	uint32_t number;
-
-	memcpy(&number, head->data + at, sizeof(number));
-	return be32toh(number);
+	return head->qcow2.version == 2 || head->qcow2.version == 3;
 }
 
 static bool head_text(const struct head *head, uint64_t at, uint64_t len, char **into)
 {
-	if (*into || !len || len > NAME_MAX_BYTES || at + len > head->size)
+	if (*into || !len || len > QCOW2_NAME_MAX || !qcow2_bytes(head->data, head->size, at, len))
 		return false;
 	for (uint64_t i = at; i < at + len; i++)
 		if (head->data[i] < ' ' || head->data[i] == 0x7f)
@@ -82,34 +69,30 @@ static bool head_text(const struct head *head, uint64_t at, uint64_t len, char *
 }
 
 /* QEMU pads each extension to 8 bytes. libvirt pads none, and stops where that leads nowhere. */
-static bool head_extensions(const struct head *head, uint64_t end, uint64_t padding, char **format,
+static bool head_extensions(const struct head *head, uint64_t end, bool is_unpadded, char **format,
 			    char **data)
 {
-	uint64_t at = head_number(head, AT_VERSION) == 2 ? HEADER_V2
-							 : head_number(head, AT_HEADER_LEN);
+	struct qcow2_walk walk = { head->data, head->qcow2.extensions_at, end, is_unpadded };
+	struct qcow2_extension extension;
 
-	while (at + 8 <= end) {
-		const uint64_t type = head_number(head, at), len = head_number(head, at + 4);
-
-		if (!type)
-			return true;
-		if ((type == EXTENSION_BACKING_FORMAT && !head_text(head, at + 8, len, format)) ||
-		    (type == EXTENSION_DATA_FILE && !head_text(head, at + 8, len, data)))
+	while (qcow2_walk_next(&walk, &extension))
+		if ((extension.type == QCOW2_EXTENSION_BACKING_FORMAT &&
+		     !head_text(head, extension.at, extension.len, format)) ||
+		    (extension.type == QCOW2_EXTENSION_DATA_FILE &&
+		     !head_text(head, extension.at, extension.len, data)))
 			return false;
-		at += 8 + (len + padding - 1) / padding * padding;
-	}
-	return padding == 1 || (at == end && end < head->size);
+	return walk.found_end || is_unpadded || (walk.at == end && end < head->size);
 }
 
 static bool head_names(const struct head *head, char **backing, char **format, char **data)
 {
-	const uint64_t name = head_number(head, AT_BACKING + 4), end = name ?: head->size;
+	const uint64_t name = head->qcow2.backing_at, end = name ?: head->size;
 	_cleanup_(freep) char *libvirts_format = NULL, *libvirts_data = NULL;
 
-	return !head_number(head, AT_BACKING) && end <= head->size &&
-	       (!name || head_text(head, name, head_number(head, AT_BACKING_LEN), backing)) &&
-	       head_extensions(head, end, 8, format, data) &&
-	       head_extensions(head, end, 1, &libvirts_format, &libvirts_data) &&
+	return end <= head->size &&
+	       (!name || head_text(head, name, head->qcow2.backing_len, backing)) &&
+	       head_extensions(head, end, false, format, data) &&
+	       head_extensions(head, end, true, &libvirts_format, &libvirts_data) &&
 	       strcmp(libvirts_format ?: "", *format ?: "") == 0 &&
 	       (!libvirts_data || strcmp(libvirts_data, *data ?: "") == 0);
 }

@@ -19,6 +19,7 @@
 #include "domain/definition.h"
 #include "domain/foreign_vm.h"
 #include "domain/template.h"
+#include "image/qemu_img.h"
 #include "wire/limits.h"
 
 #include <errno.h>
@@ -265,8 +266,8 @@ static bool lay_over(struct import *import, const char *directory, struct ctl_er
 		if (!copy->image.spelled)
 			continue;
 		copy->overlay = mem_printf("%s/%s.source", directory, copy->file);
-		argv_add_all(&tool.words, "qemu-img", "create", "-q", "-f", "qcow2", "-F",
-			     copy->image.format, "-b", copy->image.spelled, copy->overlay, NULL);
+		qemu_img_create_overlay(&tool.words, QEMU_IMG_SEARCHED, copy->overlay,
+					copy->image.spelled, copy->image.format);
 		r = subprocess_run(&tool);
 		if (r == 0)
 			continue;

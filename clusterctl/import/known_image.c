@@ -11,6 +11,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "domain/volume_path.h"
+#include "image/qcow2.h"
 
 enum { SECTOR_BYTES = 512, HEAD_BYTES = 4096 };
 
@@ -35,8 +36,8 @@ static bool head_is_of_disk(const char *head)
 		size_t offset;
 		const char *magic;
 	} marks[] = {
-		{ 0, "QFI\xfb" }, { 0, "QED" }, { 0, "KDMV" }, { 0, "vhdxfile" }, { 0, "conectix" },
-		{ 0, "XFSB" }, { 0, "LUKS\xba\xbe" },
+		{ 0, QCOW2_MAGIC }, { 0, "QED" }, { 0, "KDMV" }, { 0, "vhdxfile" },
+		{ 0, "conectix" }, { 0, "XFSB" }, { 0, "LUKS\xba\xbe" },
 		{ 40, "_FVH" },			/* variables of UEFI */
 		{ 64, "\x7f\x10\xda\xbe" },	/* VDI */
 		{ 510, "\x55\xaa" },		/* a partition table */

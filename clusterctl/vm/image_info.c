@@ -9,6 +9,7 @@
 #include "clusterctl/vm/image_complete.h"
 #include "clusterctl/vm/vhd.h"
 #include "image/image_tool.h"
+#include "image/qemu_img.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -383,10 +384,7 @@ static int ask_info(const char *path, const char *format, const struct span *spa
 
 	spelled = image_json_spec(path, format, span);
 	tool.directory = directory;
-	argv_add_all(&tool.words, "qemu-img", "info", "--output=json", NULL);
-	if (format && !spelled)
-		argv_add_all(&tool.words, "-f", format, NULL);
-	argv_add(&tool.words, spelled ? spelled : path);
+	qemu_img_info(&tool.words, spelled ?: path, spelled ? NULL : format);
 	r = image_run_tool(&tool, why);
 	if (r == 0)
 		r = judge_text((const char *)tool.out.data, tool.out.len, path, span->size, ret,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/vm/image_size.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,21 +15,19 @@
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/session.h"
+#include "image/qcow2.h"
+#include "image/qemu_img.h"
 #include "process/clock.h"
 
-enum { QCOW2_SIZE_AT = 24 };	/* QEMU's docs/interop/qcow2 */
 enum { PIECE_BYTES = 256 << 20, QUIET_MS = 2000, SHOW_EVERY_MS = 1000 };
 
 static int qcow2_read_size(int fd, uint64_t *ret)
 {
-	char header[QCOW2_SIZE_AT + sizeof(uint64_t)];
-	uint64_t size;
+	struct qcow2_header header;
 
-	if (pread(fd, header, sizeof(header), 0) != (ssize_t)sizeof(header) ||
-	    memcmp(header, "QFI\xfb", 4) != 0)
+	if (!qcow2_read(fd, QCOW2_NEED_SIZE, &header))
 		return -EBADMSG;
-	memcpy(&size, header + QCOW2_SIZE_AT, sizeof(size));
-	*ret = be64toh(size);
+	*ret = header.size;
 	return 0;
 }
 
@@ -137,13 +134,13 @@ static void drop_broken_bitmaps(const char *path)
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
 	json_auto_t *info = NULL;
-	json_t *bitmaps = NULL, *bitmap;
+	json_t *bitmaps, *bitmap;
 	size_t i;
 
-	argv_add_all(&tool.words, "qemu-img", "info", "--output=json", "-f", "qcow2", path, NULL);
+	qemu_img_info(&tool.words, path, "qcow2");
 	if (subprocess_run(&tool) == 0)
 		info = json_loads(buf_str(&tool.out), 0, NULL);
-	json_unpack(info, "{s{s{so}}}", "format-specific", "data", "bitmaps", &bitmaps);
+	bitmaps = qemu_img_info_bitmaps(info);
 	json_array_foreach(bitmaps, i, bitmap) {
 		_cleanup_(subprocess_free) struct subprocess removal = { 0 };
 		const char *name = field_text(bitmap, "name");
@@ -164,8 +161,7 @@ int image_size_grow(const char *path, const char *format, uint64_t bytes, char *
 
 	if (strcmp(format, "qcow2") == 0)
 		drop_broken_bitmaps(path);
-	argv_add_all(&tool.words, "qemu-img", "resize", "-q", "-f", format, path, NULL);
-	argv_addf(&tool.words, "%" PRIu64, bytes);
+	qemu_img_resize(&tool.words, path, format, bytes, QEMU_IMG_GROW_ONLY);
 	r = subprocess_run(&tool);
 	if (r < 0)
 		*ret_why = subprocess_why(&tool, r);

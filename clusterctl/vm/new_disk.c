@@ -22,6 +22,7 @@
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/staging.h"
 #include "clusterctl/vm/vm_directory.h"
+#include "image/qemu_img.h"
 
 enum { NAMES_TRIED = 1000 };
 
@@ -328,15 +329,14 @@ static bool can_set_aside(const char *path)
 int new_disk_create(const char *path, const char *format, uint64_t bytes, bool thin, char **ret_why)
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+	struct qemu_img_new image = { path, format, bytes, "preallocation=off" };
 	bool reserves = !thin && can_set_aside(path);
 	int r;
 
 	/* This and the reservation make up qemu-img's "falloc", which shows no progress. */
-	argv_add_all(&tool.words, "qemu-img", "create", "-q", "-f", format, "-o",
-		     reserves && strcmp(format, "qcow2") == 0 ? "preallocation=metadata"
-							      : "preallocation=off",
-		     path, NULL);
-	argv_addf(&tool.words, "%" PRIu64, bytes);
+	if (reserves && strcmp(format, "qcow2") == 0)
+		image.options = "preallocation=metadata";
+	qemu_img_create(&tool.words, QEMU_IMG_SEARCHED, &image);
 	r = subprocess_run(&tool);
 	if (r < 0)
 		*ret_why = subprocess_why(&tool, r);

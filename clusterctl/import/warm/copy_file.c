@@ -4,6 +4,7 @@
 #include "backup/qcow2.h"
 #include "base/mem.h"
 #include "file/file.h"
+#include "image/qemu_img.h"
 #include "process/run.h"
 
 #include <errno.h>
@@ -133,9 +134,7 @@ static bool image_resize(const struct copy_file *file, uint64_t size)
 	const char *said;
 	int r;
 
-	argv_add_all(&words, "qemu-img", "resize", "-q", "--shrink", "-f", "qcow2", file->path,
-		     NULL);
-	argv_addf(&words, "%ju", (uintmax_t)size);
+	qemu_img_resize(&words, file->path, "qcow2", size, QEMU_IMG_MAY_SHRINK);
 	r = run_program(&run, NULL, 0, RUN_FOREVER, &result);
 	if (r == 0 && result.exited && result.status == 0)
 		return true;

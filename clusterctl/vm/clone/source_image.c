@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/vm/image_size.h"
+#include "image/qemu_img.h"
 
 static int source_image_run(struct subprocess *tool, struct buf *why)
 {
@@ -34,8 +35,7 @@ int source_image_read(const char *path, const char *format, struct image *ret, j
 
 	image_size_read(path, format, &size);
 	tool.limits = image_limits(size.bytes);
-	argv_add_all(&tool.words, "qemu-img", "info", "--output=json", "--backing-chain", "-U",
-		     "-f", format, path, NULL);
+	qemu_img_info_chain(&tool.words, QEMU_IMG_SEARCHED, path, format);
 	r = source_image_run(&tool, why);
 	if (r < 0)
 		return r;
@@ -78,7 +78,6 @@ int source_image_overlay(const struct image *image, const char *path, struct buf
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
 
-	argv_add_all(&tool.words, "qemu-img", "create", "-q", "-f", "qcow2", "-F", image->format,
-		     "-b", image->path, path, NULL);
+	qemu_img_create_overlay(&tool.words, QEMU_IMG_SEARCHED, path, image->path, image->format);
 	return source_image_run(&tool, why);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/vm/found/present_disk.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -12,8 +11,8 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/vm/lvm_disk.h"
-
-enum { BACKING_MAX = 1023 };
+#include "file/file.h"
+#include "image/qcow2.h"
 
 bool present_name_is_printable(const char *text)
 {
@@ -44,7 +43,7 @@ const char *present_disk_format(const char *path)
 		return "raw";
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	is_read = fd >= 0 && read(fd, magic, sizeof(magic)) >= 0;
-	is_qcow2 = memcmp(magic, "QFI\xfb", sizeof(magic)) == 0;
+	is_qcow2 = memcmp(magic, QCOW2_MAGIC, sizeof(magic)) == 0;
 	if (fd >= 0)
 		close(fd);
 	if (!is_read || is_qcow2 != (strcmp(end, ".qcow2") == 0))
@@ -52,26 +51,17 @@ const char *present_disk_format(const char *path)
 	return is_qcow2 ? "qcow2" : "raw";
 }
 
-/* QEMU's docs/interop/qcow2: the header has the place and the length of the name. */
 char *present_disk_backing(const char *path)
 {
-	struct {
-		uint32_t magic, version;
-		uint64_t at;
-		uint32_t size;
-	} __attribute__((packed)) header;
-	char name[BACKING_MAX + 1] = "";
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	bool has = fd >= 0 && read(fd, &header, sizeof(header)) == sizeof(header) &&
-		   memcmp(&header.magic, "QFI\xfb", 4) == 0 && header.at;
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char name[QCOW2_NAME_MAX + 1];
+	struct qcow2_header header;
 
-	if (has && (be32toh(header.size) > BACKING_MAX ||
-		    pread(fd, name, be32toh(header.size), (off_t)be64toh(header.at)) <= 0 ||
-		    !present_name_is_printable(name)))
-		memcpy(name, "?", 2);
-	if (fd >= 0)
-		close(fd);
-	return has ? mem_strdup(name) : NULL;
+	if (!qcow2_read(fd, QCOW2_NEED_BACKING, &header) || !header.backing_at)
+		return NULL;
+	if (!qcow2_read_backing(fd, &header, name) || !present_name_is_printable(name))
+		return mem_strdup("?");
+	return mem_strdup(name);
 }
 
 static const json_t *volume_with(const json_t *volumes, const char *path,
