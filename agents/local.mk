@@ -26,6 +26,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/common/serve.h \
 	%D%/common/subreaper.c \
 	%D%/common/subreaper.h \
+	%D%/common/worker.c \
+	%D%/common/worker.h \
 	%D%/common/worker_pool.c \
 	%D%/common/worker_pool.h \
 	%D%/corosync/conf_file.c \

@@ -8,15 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/backup/merge_room.h"
 #include "agents/backup/work.h"
 #include "agents/common/serve.h"
+#include "agents/common/worker.h"
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "process/activity.h"
@@ -26,16 +24,9 @@
 #include "wire/limits.h"
 
 enum {
-	TICK_MS = 1000,
 	STALL_DEFAULT_S = 600,
 	PROGRAM_MS = 86400 * 1000, /* the program of AFTER may wait so long for another machine */
 	TIDY_MS = 2000, /* between SIGTERM and SIGKILL to the program of AFTER */
-	DEATH_MS = 500, /* for a worker that was killed; it may hang in the kernel */
-};
-
-struct worker {
-	pid_t pid; /* of its process group, too; it is never reaped, so that no other gets it */
-	int pidfd;
 };
 
 struct watch {
@@ -44,7 +35,7 @@ struct watch {
 	struct backup_board *board;
 	struct worker worker, room;
 	int signal_fd;
-	uint64_t begun_ms, moved_ms, steps, activity, told_done, told_total;
+	uint64_t activity;
 	struct buf why; /* the worker was ended */
 };
 
@@ -54,21 +45,14 @@ static void count_step(void *context, uint64_t bytes)
 }
 
 static void __attribute__((noreturn))
-become_worker(const struct watch *watch, void (*run)(struct backup_work *work), pid_t parent)
+become_worker(const struct watch *watch, void (*run)(struct backup_work *work))
 {
 	struct backup_work work = { watch->request->domain, watch->request->backup, watch->board,
 				    { count_step, watch->board }, { 0 } };
 	sigset_t none;
 
-	setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent)
-		_exit(1);
-	/* The daemon sees the agent's end by the socket, so a worker must not hold that. */
-	close_range(CHANNEL_FD, ~0U, 0);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	umask(077);
 	if (run != merge_room_watch)
 		priority_give_way();
 	run(&work);
@@ -82,49 +66,20 @@ become_worker(const struct watch *watch, void (*run)(struct backup_work *work), 
 static int start_worker(struct watch *watch, void (*run)(struct backup_work *work),
 			struct worker *worker)
 {
-	pid_t parent = getpid();
+	int r;
 
-	worker->pid = fork();
-	if (worker->pid == 0)
-		become_worker(watch, run, parent);
-	if (worker->pid > 0) {
-		setpgid(worker->pid, worker->pid);
-		worker->pidfd = pidfd_open(worker->pid, 0);
-	}
-	if (worker->pidfd < 0)
-		return backup_fail(&watch->why, -errno, "no process can be started: %s",
-				   strerror(errno));
+	worker->has_group = true;
+	r = worker_fork(worker);
+	if (r == 0)
+		become_worker(watch, run);
+	if (r < 0)
+		return backup_fail(&watch->why, r, "no process can be started: %s", strerror(-r));
 	return 0;
 }
 
-static void signal_worker(const struct worker *worker, int number, int wait_ms)
+static bool is_overdue(struct worker_watch *times)
 {
-	if (worker->pid <= 0)
-		return;
-	kill(-worker->pid, number);
-	poll(&(struct pollfd){ worker->pidfd, POLLIN, 0 }, 1, wait_ms);
-}
-
-static int tell_progress(struct watch *watch)
-{
-	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
-	Wire__Progress progress = WIRE__PROGRESS__INIT;
-
-	progress.job = watch->request->backup->job;
-	progress.done = watch->board->done;
-	progress.total = watch->board->total;
-	if ((progress.done == watch->told_done && progress.total == watch->told_total) ||
-	    channel_is_backlogged(watch->channel))
-		return 0;
-	watch->told_done = progress.done;
-	watch->told_total = progress.total;
-	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
-	news.progress = &progress;
-	return channel_send(watch->channel, FRAME_AGENT_NEWS, 0, &news.base);
-}
-
-static bool is_overdue(struct watch *watch)
-{
+	struct watch *watch = times->context;
 	const Wire__BackupOrder *order = watch->request->backup;
 	bool is_after = order->step == WIRE__BACKUP_ORDER__STEP__AFTER;
 	uint64_t stall_ms = (order->stall_s ?: STALL_DEFAULT_S) * UINT64_C(1000);
@@ -133,20 +88,16 @@ static bool is_overdue(struct watch *watch)
 	char time[TEXT_QUANTITY_SIZE];
 
 	if (is_after && activity_has_moved(watch->worker.pid, &watch->activity))
-		watch->moved_ms = now_ms;
-	if (watch->steps != watch->board->steps) {
-		watch->steps = watch->board->steps;
-		watch->moved_ms = now_ms;
-	}
-	if (deadline_ms && now_ms - watch->begun_ms >= deadline_ms)
+		times->moved_ms = now_ms;
+	if (deadline_ms && now_ms - times->begun_ms >= deadline_ms)
 		buf_printf(&watch->why, "%s has not ended within %s",
 			   is_after ? order->program : "the work on the store",
 			   text_format_ms(time, deadline_ms));
-	else if (now_ms - watch->moved_ms < stall_ms)
+	else if (now_ms - times->moved_ms < stall_ms)
 		return false;
-	else if (is_after && now_ms - watch->begun_ms >= quiet_ms)
+	else if (is_after && now_ms - times->begun_ms >= quiet_ms)
 		buf_printf(&watch->why, "%s has not ended, and has copied nothing for %s",
-			   order->program, text_format_ms(time, now_ms - watch->moved_ms));
+			   order->program, text_format_ms(time, now_ms - times->moved_ms));
 	else if (!is_after)
 		buf_printf(&watch->why, "nothing has moved for %s: %s",
 			   text_format_ms(time, stall_ms),
@@ -160,36 +111,22 @@ static bool is_overdue(struct watch *watch)
 /* Until the worker has ended, or is to be ended. -EPIPE: the daemon is gone. */
 static int watch_worker(struct watch *watch)
 {
-	uint64_t tick_ms = clock_ms() + TICK_MS;
-	int r = 0;
+	struct backup_board *board = watch->board;
+	struct worker_watch loop = {
+		.channel = watch->channel, .job = watch->request->backup->job,
+		.steps = &board->steps, .done = &board->done, .total = &board->total,
+		.stop_fds = { watch->room.pidfd, watch->signal_fd },
+		.is_overdue = is_overdue, .context = watch,
+	};
+	int r = worker_await(&watch->worker, &loop);
 
-	while (r == 0 && !is_overdue(watch)) {
-		struct pollfd fds[5] = { [2] = { watch->worker.pidfd, POLLIN, 0 },
-					 { watch->room.pidfd, POLLIN, 0 },
-					 { watch->signal_fd, POLLIN, 0 } };
-
-		channel_poll_fds(watch->channel, fds);
-		fds[0].events = (short)((fds[0].events & POLLOUT) | POLLRDHUP);
-		poll(fds, ARRAY_SIZE(fds), clock_until(tick_ms));
-		if (fds[0].revents & ~POLLOUT)
-			return -EPIPE;
-		if (fds[2].revents)
-			return 0;
-		if (fds[3].revents)
-			return backup_fail(
-				&watch->why, 0, "%s",
-				*watch->board->room_text
-					? watch->board->room_text
-					: "the process that watches the volume has died");
-		if (fds[4].revents)
-			return backup_fail(&watch->why, 0, "the agent was told to stop");
-		r = channel_flush(watch->channel);
-		if (r == 0 && !clock_until(tick_ms)) {
-			tick_ms = clock_ms() + TICK_MS;
-			r = tell_progress(watch);
-		}
-	}
-	return r;
+	if (r == WORKER_FIRST_STOP && *board->room_text)
+		buf_append_str(&watch->why, board->room_text);
+	else if (r == WORKER_FIRST_STOP)
+		buf_append_str(&watch->why, "the process that watches the volume has died");
+	else if (r == WORKER_SECOND_STOP)
+		buf_append_str(&watch->why, "the agent was told to stop");
+	return r < 0 ? r : 0;
 }
 
 static int run_order(struct watch *watch)
@@ -205,15 +142,14 @@ static int run_order(struct watch *watch)
 	if (watch->request->body_case != WIRE__AGENT_REQUEST__BODY_BACKUP ||
 	    (size_t)order->step >= ARRAY_SIZE(steps) || order->path[0] != '/')
 		return backup_fail(&watch->why, 0, "this is no order for a store of backups");
-	watch->begun_ms = watch->moved_ms = clock_ms();
 	if (order->step == WIRE__BACKUP_ORDER__STEP__COPY && order->snapshot)
 		start_worker(watch, merge_room_watch, &watch->room);
 	if (!watch->why.len && start_worker(watch, steps[order->step], &watch->worker) == 0)
 		r = watch_worker(watch);
 	if (r == 0 && order->step == WIRE__BACKUP_ORDER__STEP__AFTER)
-		signal_worker(&watch->worker, SIGTERM, TIDY_MS);
-	signal_worker(&watch->room, SIGKILL, 0);
-	signal_worker(&watch->worker, SIGKILL, DEATH_MS);
+		worker_signal(&watch->worker, SIGTERM, TIDY_MS);
+	worker_signal(&watch->room, SIGKILL, 0);
+	worker_signal(&watch->worker, SIGKILL, WORKER_DEATH_MS);
 	return r;
 }
 

@@ -8,12 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
-#include <sys/prctl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/common/serve.h"
+#include "agents/common/worker.h"
 #include "agents/peer/steps.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
@@ -21,119 +19,84 @@
 #include "process/clock.h"
 #include "process/priority.h"
 
-enum { TICK_MS = 1000, DEATH_MS = 500, GREET_LONGEST_MS = 60000 };
+enum { GREET_LONGEST_MS = 60000 };
 
 struct errand {
 	struct channel *channel;
 	const Wire__AgentRequest *request;
 	struct peer_board *board;
-	int pidfd;
-	uint64_t told_done, told_total;
+	struct buf *why; /* the worker was ended */
 };
 
-static pid_t start_worker(const struct errand *errand, const char *key_file)
+static bool is_overdue(struct worker_watch *watch)
 {
-	pid_t parent = getpid(), pid = fork();
+	const struct errand *errand = watch->context;
+	const Wire__PeerOrder *order = errand->request->peer;
+	uint64_t stall_ms = (order->stall_s ?: PEER_STALL_DEFAULT_S) * UINT64_C(1000);
+	uint64_t longest_ms = errand->request->deadline_ms;
+	char time[TEXT_QUANTITY_SIZE];
 
-	if (pid != 0)
-		return pid;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	/* The daemon sees the agent's end by the socket, so the worker must not hold that. */
-	close_range(CHANNEL_FD, ~0U, 0);
-	umask(077);
-	if (errand->request->peer->step == WIRE__PEER_ORDER__STEP__SEND)
-		priority_give_way();
-	if (getppid() == parent)
-		peer_step_run(errand->request, key_file, errand->board);
-	_exit(0);
-}
-
-static int tell_sending(struct errand *errand)
-{
-	Wire__Progress progress = WIRE__PROGRESS__INIT;
-	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
-
-	progress.to_peer = true;
-	progress.job = errand->request->peer->job;
-	progress.done = errand->board->done;
-	progress.total = errand->board->total;
-	if (channel_is_backlogged(errand->channel) ||
-	    (errand->told_done == progress.done && errand->told_total == progress.total))
-		return channel_flush(errand->channel);
-	errand->told_done = progress.done;
-	errand->told_total = progress.total;
-	news.progress = &progress;
-	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
-	return channel_send(errand->channel, FRAME_AGENT_NEWS, 0, &news.base);
+	if (order->step == WIRE__PEER_ORDER__STEP__LISTEN)
+		return false;
+	if (!longest_ms && order->step == WIRE__PEER_ORDER__STEP__GREET)
+		longest_ms = GREET_LONGEST_MS;
+	if (longest_ms && clock_ms() - watch->begun_ms >= longest_ms)
+		buf_printf(errand->why, "it has not answered within %s",
+			   text_format_ms(time, longest_ms));
+	else if (clock_ms() - watch->moved_ms >= stall_ms)
+		buf_printf(errand->why,
+			   "nothing has moved for %s: the line or a store does not answer",
+			   text_format_ms(time, stall_ms));
+	return errand->why->len;
 }
 
 /* Until the worker has ended, or why says that it is to be ended. -EPIPE: the daemon is gone. */
-static int await_worker(struct errand *errand, struct buf *why)
+static int await_worker(struct errand *errand, const struct worker *worker)
 {
-	const Wire__PeerOrder *order = errand->request->peer;
-	bool listens = order->step == WIRE__PEER_ORDER__STEP__LISTEN;
-	uint64_t stall_ms = (order->stall_s ?: PEER_STALL_DEFAULT_S) * UINT64_C(1000);
-	uint64_t begun_ms = clock_ms(), moved_ms = begun_ms, steps = 0;
-	uint64_t longest_ms = listens ? 0 : errand->request->deadline_ms;
-	char time[TEXT_QUANTITY_SIZE];
-	int r = 0;
+	struct peer_board *board = errand->board;
+	struct worker_watch watch = {
+		.channel = errand->channel, .job = errand->request->peer->job, .to_peer = true,
+		.steps = &board->steps, .done = &board->done, .total = &board->total,
+		.stop_fds = { -1, -1 }, .is_overdue = is_overdue, .context = errand,
+	};
+	int r = worker_await(worker, &watch);
 
-	if (!longest_ms && order->step == WIRE__PEER_ORDER__STEP__GREET)
-		longest_ms = GREET_LONGEST_MS;
-	while (r == 0 && !why->len) {
-		struct pollfd fds[] = { { CHANNEL_FD, POLLRDHUP, 0 },
-					{ errand->pidfd, POLLIN, 0 } };
-
-		poll(fds, ARRAY_SIZE(fds), TICK_MS);
-		if (fds[0].revents || fds[1].revents)
-			return fds[0].revents ? -EPIPE : tell_sending(errand);
-		if (steps != errand->board->steps || listens) {
-			steps = errand->board->steps;
-			moved_ms = clock_ms();
-		}
-		if (longest_ms && clock_ms() - begun_ms >= longest_ms)
-			buf_printf(why, "it has not answered within %s",
-				   text_format_ms(time, longest_ms));
-		else if (clock_ms() - moved_ms >= stall_ms)
-			buf_printf(why,
-				   "nothing has moved for %s: the line or a store does not answer",
-				   text_format_ms(time, stall_ms));
-		r = tell_sending(errand);
-	}
-	return r;
+	return r < 0 ? r : worker_tell_progress(&watch);
 }
 
-static int run_errand(struct errand *errand, const char *key_file, struct buf *why)
+static int run_errand(struct errand *errand, const char *key_file)
 {
-	pid_t pid;
-	int r = 0;
+	struct worker worker = { 0 };
+	int forked, r = 0;
 
 	if (errand->request->body_case != WIRE__AGENT_REQUEST__BODY_PEER) {
-		buf_append_str(why, "this is no order about a peer");
+		buf_append_str(errand->why, "this is no order about a peer");
 		return 0;
 	}
-	pid = start_worker(errand, key_file);
-	errand->pidfd = pid > 0 ? pidfd_open(pid, 0) : -1;
-	if (errand->pidfd < 0)
-		buf_printf(why, "no process can be started: %s", strerror(errno));
-	else
-		r = await_worker(errand, why);
-	if (pid > 0) {
-		kill(pid, SIGKILL);
-		poll(&(struct pollfd){ errand->pidfd, POLLIN, 0 }, 1, DEATH_MS);
+	forked = worker_fork(&worker);
+	if (forked == 0) {
+		if (errand->request->peer->step == WIRE__PEER_ORDER__STEP__SEND)
+			priority_give_way();
+		peer_step_run(errand->request, key_file, errand->board);
+		_exit(0);
 	}
+	if (forked < 0)
+		buf_printf(errand->why, "no process can be started: %s", strerror(-forked));
+	else
+		r = await_worker(errand, &worker);
+	worker_signal(&worker, SIGKILL, WORKER_DEATH_MS);
 	return r;
 }
 
 static int answer_order(struct channel *channel, uint64_t id, const Wire__AgentRequest *request,
 			void *key_file)
 {
+	_cleanup_(buf_free) struct buf why = { 0 };
 	struct errand errand = { channel, request,
 				 mmap(NULL, sizeof(struct peer_board), PROT_READ | PROT_WRITE,
-				      MAP_SHARED | MAP_ANONYMOUS, -1, 0) };
-	_cleanup_(buf_free) struct buf why = { 0 };
+				      MAP_SHARED | MAP_ANONYMOUS, -1, 0), &why };
 	Wire__AgentReply *reply;
-	int r = errand.board == MAP_FAILED ? -errno : run_errand(&errand, key_file, &why);
+	int r = errand.board == MAP_FAILED ? -errno : run_errand(&errand, key_file);
 
 	if (r < 0)
 		return r;
