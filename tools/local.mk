@@ -27,6 +27,10 @@ EXTRA_DIST += %D%/check %D%/compile-commands %D%/copy-sources %D%/demo %D%/on-de
 EXTRA_DIST += \
 	debian/changelog \
 	debian/clusterctl.install \
+	debian/clusterd-console.install \
+	debian/clusterd-console.postinst \
+	debian/clusterd-console.prerm \
+	debian/clusterd-console.triggers \
 	debian/clusterd-vault.install \
 	debian/clusterd-vault.postrm \
 	debian/clusterd-vault.prerm \
