@@ -10,7 +10,8 @@ need_tools() {
 		command -v "$tool" >/dev/null || missing+=("$tool")
 	done
 	((${#missing[@]} == 0)) ||
-		fail "some programs are missing" "${missing[*]}" "tools/setup installs them"
+		fail "some programs are missing" "${missing[*]}" \
+			"Install them with: tools/setup build run lab"
 }
 
 # Sets `settings` down for every later command, and for the nodes themselves.
