@@ -376,19 +376,13 @@ static void say_no_return(const struct state *state, const struct loads *loads, 
 		add_part(text, "%s; it would wait if it came back now", why);
 }
 
+/* Headroom that is enough, and stays so, is not worth a word. */
 static void say_cover(const struct loss *loss, struct buf *text)
 {
-	if (loss->losses == 0 || loss->worse)
-		return;
-	if (loss->open)
-		add_part(text, "some VMs would have no place if %s, as now: clusterctl plan "
-			 "admission %u", loss->losses > 1 ? "nodes died" : "a node died",
-			 loss->losses);
-	else if (loss->losses == 1)
-		add_part(text, "there is room for a failover of any node then");
-	else
-		add_part(text, "%sthere is room for a failover of any %u nodes at once then",
-			 loss->proven ? "" : "as far as was tried, ", loss->losses);
+	if (loss->losses && !loss->worse && loss->open)
+		add_part(text, "the cluster already lacks the capacity to restart all VMs if %s: "
+			 "see clusterctl plan admission %u",
+			 loss->losses > 1 ? "nodes fail" : "a node fails", loss->losses);
 }
 
 /* The record of a command that does no more than change it; else NULL. */
@@ -496,7 +490,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	if (*verdict->text)
 		add_part(&text, "the answer would be: %s", verdict->text);
 	look_at_loss(state, loads, ready, command, &after, verdict->node, &loss);
-	if (command->body_case != WIRE__COMMAND__BODY_CHANNEL_SET)
+	if (verdict->node)
 		say_cover(&loss, &text);
 	if (loss.worse)
 		say_loss(state, command, &after, &loss, why, sizeof(why));
@@ -506,7 +500,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 		record_text(&verdict->text, why);
 		return verdict;
 	}
-	record_text(&verdict->text, text.len ? buf_str(&text) : "nothing is against it");
+	record_text(&verdict->text, text.len ? buf_str(&text) : "the cluster would accept this");
 	wire_set(&verdict->warning, loss.worse ? why : "");
 	return verdict;
 }
