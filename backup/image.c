@@ -87,11 +87,13 @@ become_server(const struct argv *words, int listener, int errors_fd, pid_t paren
 {
 	char pid[32], fds[] = "LISTEN_FDS=1", locale[] = "LC_ALL=C.UTF-8";
 	char *environment[] = { pid, fds, locale, NULL };
-	sigset_t none;
+	sigset_t blocked;
 
 	snprintf(pid, sizeof(pid), "LISTEN_PID=%d", (int)getpid());
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* qemu-nbd would end with the terminal, which its caller may outlive. */
+	sigemptyset(&blocked);
+	sigaddset(&blocked, SIGHUP);
+	sigprocmask(SIG_SETMASK, &blocked, NULL);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	if (getppid() == parent && dup2(errors_fd, STDOUT_FILENO) >= 0 &&
 	    dup2(errors_fd, STDERR_FILENO) >= 0 && dup2(listener, LISTEN_FD) >= 0 &&

@@ -86,6 +86,10 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/client/arguments.h \
 	%D%/client/confirm.c \
 	%D%/client/confirm.h \
+	%D%/client/job.c \
+	%D%/client/job.h \
+	%D%/client/job_reporter.c \
+	%D%/client/job_reporter.h \
 	%D%/client/normalize.c \
 	%D%/client/normalize.h \
 	%D%/client/secret_input.c \

@@ -8,6 +8,7 @@
 #include "clusterctl/cli/complete.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/cli/typography.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/cmdtable/commands.h"
@@ -132,6 +133,7 @@ static int run_call(struct cli_call *call)
 					       : call->command->run(&ctl, call);
 	}
 	ctl_close(&ctl);
+	job_end(exit);
 	return exit;
 }
 

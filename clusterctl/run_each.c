@@ -127,6 +127,7 @@ static int run_for_names(struct ctl *ctl, struct cli_call *call, const json_t *n
 
 	for (size_t i = 0; i < n; i++)
 		turns[i].name = json_string_value(json_array_get(names, i));
+	ctl->has_many = n > 1;
 	ask_each(ctl, call, turns, n);
 	await_each(ctl, call, turns, n);
 	ctl_keep_json(NULL);

@@ -10,6 +10,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/report/show.h"
 #include "domain/clone.h"
 #include "domain/definition.h"
@@ -25,6 +26,7 @@ enum { TPM_STATE_MAX = 1 << 20 };
 struct reading {
 	uint64_t done, total;
 	int shown; /* percent; -1: nothing is shown */
+	bool live;
 };
 
 static void reading_step(void *context, uint64_t bytes)
@@ -36,7 +38,8 @@ static void reading_step(void *context, uint64_t bytes)
 	reading->done += bytes;
 	percent = reading->done < reading->total ? (int)(reading->done * 100 / reading->total)
 						 : 100;
-	if (percent == reading->shown)
+	job_progress(reading->done);
+	if (!reading->live || percent == reading->shown)
 		return;
 	reading->shown = percent;
 	fprintf(stderr, "\r\033[Ksums: %d %% of %s", percent,
@@ -55,6 +58,7 @@ static int check_one_disk(const struct backup_point *point, const char *target,
 
 	for (size_t i = 0; i < chain.n; i++)
 		reading->total += backup_point_image(chain.points[i], target)->sum.length;
+	job_step(reading->total, "verifying the checksums of %s", target);
 	for (size_t i = 0; r == 0 && i < chain.n; i++)
 		r = backup_sums_check_file(chain.points[i], name, progress, why);
 	return r;
@@ -64,20 +68,20 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 {
 	const struct backup_point *point = restore->found.point;
 	const char *target = cli_value(restore->import.call, "disk");
-	struct reading reading = { .total = target ? 0 : backup_sums_bytes(point), .shown = -1 };
-	const struct backup_progress shown = { reading_step, &reading };
-	const struct backup_progress *progress = restore->import.ctl->live ? &shown : NULL;
+	struct reading reading = { .total = target ? 0 : backup_sums_bytes(point), .shown = -1,
+				   .live = restore->import.ctl->live };
+	const struct backup_progress progress = { reading_step, &reading };
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int r;
 
-	/* The daemon closes a connection that is idle for long. */
-	ctl_disconnect(restore->import.ctl);
+	job_begin(restore->import.ctl, restore->import.name ?: point->vm);
+	job_step(reading.total, "verifying checksums");
 	ctl_say("Checking the sums of %s", point->name);
-	r = target ? check_one_disk(point, target, &reading, progress, &why) : 0;
+	r = target ? check_one_disk(point, target, &reading, &progress, &why) : 0;
 	/* Only the check of the whole point looks for the newest good one. */
 	if (!target || r == -EBADMSG) {
 		_cleanup_(buf_free) struct buf whole = { 0 };
-		int of_whole = backup_sums_check(point, progress, &whole);
+		int of_whole = backup_sums_check(point, &progress, &whole);
 
 		if (of_whole < 0) {
 			r = of_whole;

@@ -360,6 +360,7 @@ int restore_all(struct ctl *ctl, const struct cli_call *call)
 	campaign.records_ms = (uint64_t)field_number(backup, "restored_ms");
 	campaign.restored_ms = (uint64_t)field_number(backup, "restored_at_ms");
 	campaign.cluster = field_text(json_object_get(status, "cluster"), "name");
+	ctl->has_many = true;
 	restore_each(&campaign);
 	return show_records(ctl, &list, campaign.rows) ?: campaign.exit;
 }

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
 #include "domain/definition.h"
@@ -271,6 +272,7 @@ bool restore_make_files(struct restore *restore, struct ctl_error *ret_error)
 		remove_landed(restore);
 		return false;
 	}
+	job_no_return();
 	found_point_release(&restore->found);
 	/* --timeout is for the cluster, not for the copying. */
 	if (ctl->timeout_ms)

@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/client/job.h"
 #include "file/file.h"
 
 static bool refuse_file(const char *path, int error, struct ctl_error *ret_error)
@@ -109,6 +110,7 @@ int restore_to_file(struct restore *restore)
 	}
 	if (!ok)
 		return ctl_fail(import->ctl, &error);
+	job_no_return();
 	ctl_say("%s of %s %s restored from %s to %s (%s)", file->copy.what, import->name,
 		is_plan ? "would be" : "is", restore->found.point->name, file->path,
 		file->copy.format);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "clusterctl/client/job.h"
 #include "process/clock.h"
 
 enum {
@@ -105,6 +106,7 @@ static void *watch_thread(void *context)
 			int exit = ctl_fail(&(struct ctl){ .json = watch->json }, &error);
 
 			fflush(stdout);
+			job_end(exit);
 			_exit(exit);
 		}
 		clock_sleep(PAUSE_MS);

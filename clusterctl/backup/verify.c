@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/trial.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/vm/definition.h"
 #include "conf/conf.h"
 #include "domain/definition.h"
@@ -281,7 +282,8 @@ bool verify_point(struct ctl *ctl, const struct backup_point *point,
 
 	if (ctl->live)
 		ctl_say("%s of %s is compared with its sums …", point->name, point->vm);
-	r = backup_sums_check(point, NULL, &why);
+	job_step(backup_sums_bytes(point), "verifying checksums");
+	r = backup_sums_check(point, &(struct backup_progress){ job_advance }, &why);
 	if (r == -EBADMSG) {
 		buf_append_str(&verdict.text, buf_str(&why));
 		r = 0;
@@ -292,6 +294,7 @@ bool verify_point(struct ctl *ctl, const struct backup_point *point,
 		if (ctl->live)
 			ctl_say("Its guest boots, without a network …");
 		undone = "booted";
+		job_step(0, "booting the guest");
 		r = boot(ctl, point, had_agent(point, all), &verdict, &why);
 	}
 	if (r < 0) {
@@ -299,6 +302,7 @@ bool verify_point(struct ctl *ctl, const struct backup_point *point,
 					    point->name, point->vm, undone, buf_str(&why));
 		return false;
 	}
+	job_no_return();
 	record(point, &verdict);
 	if (!verdict.ok && strcmp(verdict.how, BACKUP_BY_SCREEN) != 0)
 		store_tell_bad_point(ctl, point, all, buf_str(&verdict.text));

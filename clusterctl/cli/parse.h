@@ -111,6 +111,7 @@ struct cli_command {
 	struct cli_option options[CLI_OPTIONS];
 	const struct cli_key *keys; /* of CLI_KEYS; ends with a NULL name; NULL: any key */
 	unsigned flags;
+	const char *job;     /* the kind of operation that a long command is (client/job.h) */
 	int (*run)(struct ctl *ctl, const struct cli_call *call);
 	const char *brief;   /* one line: what it is for */
 	const char *help;    /* sentences: the essentials; the rest is in the manual page */

@@ -31,6 +31,13 @@ static void subprocess_on_signal(int signal)
 	errno = error;
 }
 
+bool subprocess_interrupt(void)
+{
+	if (interruption > 0)
+		subprocess_on_signal(0);
+	return interruption > 0;
+}
+
 void subprocess_hold_signals(void)
 {
 	struct sigaction action = { .sa_handler = subprocess_on_signal };
@@ -39,7 +46,7 @@ void subprocess_hold_signals(void)
 	sigemptyset(&action.sa_mask);
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++) {
 		sigaction(held[i], &action, &before[i]);
-		/* Under nohup, clusterctl must survive the closing of its terminal. */
+		/* Under nohup and in a job, clusterctl must survive the closing of its terminal. */
 		if (before[i].sa_handler == SIG_IGN)
 			sigaction(held[i], &before[i], NULL);
 	}
@@ -70,6 +77,12 @@ bool subprocess_interrupted(void)
 
 /* ---- running ---- */
 
+/* A tool that wrote to the terminal itself would fail when that closes. */
+static void pass_on(void *context, const char *text)
+{
+	fputs(text, stderr);
+}
+
 int subprocess_run(struct subprocess *tool)
 {
 	const struct subprocess_limits *limits = &tool->limits;
@@ -86,8 +99,8 @@ int subprocess_run(struct subprocess *tool)
 		/* A tool that talks has children, and ends them on SIGTERM. */
 		.death_signal = tool->talks ? SIGTERM : SIGKILL,
 		.directory = tool->directory,
-		.talks = tool->talks,
-		.heard = tool->heard,
+		.joins_errors = tool->talks,
+		.heard = tool->talks ? pass_on : tool->heard,
 		.context = tool->context,
 	};
 	struct run_result result;

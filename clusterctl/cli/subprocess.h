@@ -59,5 +59,7 @@ void subprocess_let_signals(void);
 bool subprocess_interrupted(void);
 /* Whether that was so at the last subprocess_let_signals(). */
 bool subprocess_was_interrupted(void);
+/* Acts as Ctrl-C if the signals are held, and else returns false. A signal handler may call it. */
+bool subprocess_interrupt(void);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/client/normalize.h"
 #include "clusterctl/client/suggest_name.h"
 #include "clusterctl/client/wait_backup.h"
@@ -263,17 +264,16 @@ bool ctl_ask_file(struct ctl *ctl, json_t *request, json_t **ret, int *ret_file,
 	return false;
 }
 
-static char *random_request(void)
+uint64_t ctl_random_number(void)
 {
 	uint64_t number = 0;
 
-	/* 63 bits, and never 0, which means none. */
 	while (number == 0) {
 		if (getrandom(&number, sizeof(number), 0) != (ssize_t)sizeof(number))
 			number = clock_ms() << 20 ^ (uint64_t)getpid();
 		number >>= 1;
 	}
-	return mem_printf("0x%016jx", (uintmax_t)number);
+	return number;
 }
 
 /* Whether a repeated request was refused without a check that the first one took effect. */
@@ -287,7 +287,7 @@ static bool may_be_done(const struct ctl *ctl, const struct ctl_error *error)
 static bool change_once(struct ctl *ctl, json_t *request, json_t **ret_verdict,
 			struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *number = random_request();
+	_cleanup_(freep) char *number = mem_printf("0x%016jx", (uintmax_t)ctl_random_number());
 	json_t *records = NULL;
 	bool connected = ctl_connect(ctl, ret_error);
 
@@ -356,6 +356,7 @@ void ctl_say(const char *format, ...)
 	text = mem_vprintf(format, args);
 	va_end(args);
 	clean = table_clean(text);
+	job_hear(clean, false);
 	fprintf(stderr, "%s\n", clean);
 }
 
@@ -378,7 +379,8 @@ int ctl_print_json(json_t *json)
 	r = json_dumpf(json, stdout, JSON_INDENT(2) | JSON_ENCODE_ANY);
 	json_decref(json);
 	fputc('\n', stdout);
-	return r == 0 && fflush(stdout) == 0 ? EXIT_OK : EXIT_FAILED;
+	/* A job is done even if its terminal is gone. The exit status still tells of the loss. */
+	return (r == 0 && fflush(stdout) == 0) || job_has_begun() ? EXIT_OK : EXIT_FAILED;
 }
 
 static void print_error(struct ctl *ctl, const struct ctl_error *error)
@@ -397,6 +399,7 @@ int ctl_fail(struct ctl *ctl, struct ctl_error *error)
 {
 	int exit = error->exit == EXIT_OK ? EXIT_FAILED : (int)error->exit;
 
+	job_hear(error->text, true);
 	ctl_say("%s: %s", ctl_cli.program, error->text);
 	print_error(ctl, error);
 	if (exit == EXIT_NO_SUCH)

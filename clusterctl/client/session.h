@@ -40,6 +40,7 @@ struct ctl {
 	bool live;             /* stderr is a terminal: a line of progress makes sense */
 	bool repeated;         /* the last question was asked again: its first answer got lost */
 	bool silent;           /* an answer is on stdout already */
+	bool has_many;         /* the command works on several VMs in turn */
 	struct client *client; /* NULL until the first question */
 	/* With a selection: where an operation is left, to be waited for after all are begun. */
 	struct change_later *later;
@@ -101,6 +102,9 @@ bool ctl_ask_file(struct ctl *ctl, json_t *request, json_t **ret, int *ret_file,
 /* The connection, for a command that talks by itself. */
 bool ctl_connect(struct ctl *ctl, struct ctl_error *ret_error);
 void ctl_disconnect(struct ctl *ctl);
+
+/* A random number of 63 bits that is never 0. */
+uint64_t ctl_random_number(void);
 
 /* {"do": verb}, to be completed. */
 json_t *ctl_request(const char *verb);

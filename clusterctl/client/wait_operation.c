@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
+#include "clusterctl/client/job.h"
 #include "process/clock.h"
 #include "wire/limits.h"
 
@@ -49,6 +50,8 @@ static void append_subject(struct buf *line, const json_t *operation)
 {
 	if (*field_text(operation, "vm_name"))
 		buf_printf(line, "%s: ", field_text(operation, "vm_name"));
+	else if (json_is_object(json_object_get(operation, "job")))
+		buf_printf(line, "%s: ", field_text(operation, "subject"));
 	else if (*field_text(operation, "device_name"))
 		buf_printf(line, "%s: ", field_text(operation, "device_name"));
 	buf_append_str(line, field_text(operation, "kind"));
@@ -107,7 +110,7 @@ static void append_drain(struct buf *line, const json_t *node)
 	buf_printf(line, ", VMs left: %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT,
 		   field_number(drain, "left"), field_number(drain, "vms"));
 	if (about_ms > 0)
-		buf_printf(line, ", %sabout %s", field_true(drain, "partly") ? "more than " : "",
+		buf_printf(line, ", %s %s", field_true(drain, "partly") ? "more than" : "about",
 			   text_format_ms(text, (uint64_t)about_ms));
 }
 
@@ -115,11 +118,14 @@ char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 		const json_t *progress, uint64_t waited_ms, uint64_t hard_ms)
 {
 	const json_t *job = json_object_get(json_object_get(vm, "backup"), "job");
+	_cleanup_(freep) char *step = job_describe_progress(operation);
 	char text[TEXT_QUANTITY_SIZE], *clean;
 	struct buf line = { 0 };
 
 	append_subject(&line, operation);
-	if (json_is_object(json_object_get(vm, "queued")) && field_is(vm, "phase", "run"))
+	if (*step)
+		buf_printf(&line, ", %s", step);
+	else if (json_is_object(json_object_get(vm, "queued")) && field_is(vm, "phase", "run"))
 		buf_append_str(&line, ", waits for its turn");
 	else if (*field_text(operation, "text") && field_is(vm, "phase", "off"))
 		buf_printf(&line, ", %s", field_text(operation, "text"));

@@ -4,6 +4,7 @@
 #include "api/json_message.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "process/clock.h"
@@ -183,6 +184,8 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 				       "--guests is shutdown or save, not '%s'", guests);
 		return ctl_fail(ctl, &error);
 	}
+	if (!ms)
+		job_warn_of_running(ctl, NULL);
 	if (!cli_has(call, "yes")) {
 		ctl_say("This stops all VMs of the cluster.");
 		if (!confirm_can_ask("--yes") || !confirm_ask("Stop them?", NULL))

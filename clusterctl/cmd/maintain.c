@@ -26,6 +26,10 @@ static void show_hindrances(struct ctl *ctl, struct table *head, const json_t *r
 	size_t i;
 
 	json_array_foreach(json_object_get(run, "turns"), i, turn) {
+		if (field_number(turn, "waits_for"))
+			show_linef(head, "waits for", "operation %" JSON_INTEGER_FORMAT " on %s, "
+				   "which patching would interrupt: see clusterctl operation list",
+				   field_number(turn, "waits_for"), field_text(turn, "node_name"));
 		if (!is_midway(turn) || field_is(turn, "step", "patching") ||
 		    field_is(turn, "step", "rebooting"))
 			continue;

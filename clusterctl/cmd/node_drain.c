@@ -6,6 +6,7 @@
 #include "api/json_message.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/query.h"
@@ -161,6 +162,7 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan")) {
 		if (!cli_value(call, "snapshot")) {
+			job_warn_of_running(ctl, name);
 			say_not_live(ctl, change.name);
 			named = say_missing_cds(ctl, change.name);
 		}
@@ -173,6 +175,8 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 				       deadline);
 		return ctl_fail(ctl, &error);
 	}
+	if (!question.shutdown)
+		job_warn_of_running(ctl, name);
 	say_blockers(ctl, change.name, question.shutdown);
 	if (!question.shutdown)
 		named = say_missing_cds(ctl, change.name);

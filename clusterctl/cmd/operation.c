@@ -3,6 +3,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
@@ -55,6 +56,7 @@ static void row_of_operation(struct table *table, const json_t *operation, void 
 	const char *outcome = field_text(operation, "outcome");
 	_cleanup_(freep) char *place = show_operation_place(operation);
 	_cleanup_(freep) char *ended = how_it_ended(operation);
+	_cleanup_(freep) char *progress = job_describe_progress(operation);
 	char text[SHOW_TIME_SIZE];
 
 	table_cellf(table, "%" JSON_INTEGER_FORMAT, field_number(operation, "id"));
@@ -65,7 +67,7 @@ static void row_of_operation(struct table *table, const json_t *operation, void 
 	table_cell_toned(table, tone_of_outcome(outcome), outcome);
 	cell_duration(table, operation);
 	cell_reason(table, field_text(operation, "reason"));
-	table_cell(table, ended);
+	table_cell(table, *ended ? ended : progress);
 }
 
 int cmd_operation_list(struct ctl *ctl, const struct cli_call *call)
@@ -156,6 +158,7 @@ static void print_operation(struct ctl *ctl, const json_t *operation, const json
 {
 	_cleanup_(table_freep) struct table *table = table_new_plain(2);
 	_cleanup_(freep) char *place = show_operation_place(operation);
+	_cleanup_(freep) char *progress = job_describe_progress(operation);
 	char text[SHOW_TIME_SIZE];
 
 	show_linef(table, "id", "%" JSON_INTEGER_FORMAT, field_number(operation, "id"));
@@ -169,6 +172,7 @@ static void print_operation(struct ctl *ctl, const json_t *operation, const json
 	show_line(table, "begun", show_time(text, field_number(operation, "begun_ms")));
 	if (field_number(operation, "ended_ms"))
 		show_line(table, "ended", show_time(text, field_number(operation, "ended_ms")));
+	show_line(table, "progress", progress);
 	line_of_progress(table, json_object_get(operation, "progress"));
 	lines_of_marks(table, operation, nodes);
 	table_write(table, stdout, ctl->colour);
@@ -207,27 +211,30 @@ int cmd_operation_wait(struct ctl *ctl, const struct cli_call *call)
 	return change_finish(ctl, json_pack("{s:I}", "op", id), &change);
 }
 
-/* Only operations of VMs can be cancelled, so the request goes to the VM if this one still runs. */
 int cmd_operation_cancel(struct ctl *ctl, const struct cli_call *call)
 {
-	_cleanup_(freep) char *name = NULL;
+	struct change change = { .done = "%s: cancelled", .cancels = true };
 	struct ctl_error error = { 0 };
-	json_t *operation = NULL;
-	bool running;
+	json_auto_t *operation = NULL;
+	bool running, is_job;
 
 	if (!ask_operation(ctl, call, &operation, &error))
 		return ctl_fail(ctl, &error);
-	name = mem_strdup(field_text(operation, "vm_name"));
+	is_job = json_is_object(json_object_get(operation, "job"));
+	change.name = field_text(operation, is_job ? "subject" : "vm_name");
 	running = field_is(operation, "outcome", "running");
-	json_decref(operation);
-	if (!running || !*name) {
+	if (!running || !*change.name) {
 		error = ctl_error_make(EXIT_FAILED, "wrong-state", "operation %s %s",
 				       cli_word(call, 0),
 				       running ? "is not about a VM and cannot be cancelled"
 					       : "has ended already");
 		return ctl_fail(ctl, &error);
 	}
-	return change_command(ctl, "vm_cancel", json_pack("{s:s}", "name", name),
-			      &(struct change){ .name = name, .done = "%s: cancelled",
-						.cancels = true });
+	if (is_job)
+		return change_command(ctl, "job_cancel", json_pack("{s:I}", "operation",
+				      field_number(operation, "id")), &change);
+	if (field_is(operation, "kind", "backup"))
+		return change_run(ctl, json_pack("{s:s,s:s,s:b}", "do", "vm-backup", "name",
+						 change.name, "cancel", true), &change);
+	return change_command(ctl, "vm_cancel", json_pack("{s:s}", "name", change.name), &change);
 }

@@ -3,6 +3,7 @@
 #include "api/health.h"
 #include "api/json_field.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 
@@ -167,7 +168,7 @@ static void print_causes(struct ctl *ctl, const struct health *health)
 
 static void print_operations(struct ctl *ctl, const json_t *operations)
 {
-	_cleanup_(table_freep) struct table *table = table_new_plain(4);
+	_cleanup_(table_freep) struct table *table = table_new_plain(5);
 	const json_t *operation;
 	size_t i;
 
@@ -175,12 +176,14 @@ static void print_operations(struct ctl *ctl, const json_t *operations)
 		return;
 	json_array_foreach(operations, i, operation) {
 		_cleanup_(freep) char *place = show_operation_place(operation);
+		_cleanup_(freep) char *progress = job_describe_progress(operation);
 
 		table_cellf(table, "operation %" JSON_INTEGER_FORMAT,
 			    field_number(operation, "id"));
 		table_cell(table, field_text(operation, "kind"));
 		table_cell(table, field_text(operation, "subject"));
 		table_cell(table, place);
+		table_cell(table, progress);
 	}
 	printf("\n");
 	table_write(table, stdout, ctl->colour);

@@ -4,10 +4,13 @@
 
 #include "api/json_field.h"
 #include "backup/file.h"
+#include "base/mem.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/verify.h"
 #include "clusterctl/backup/verify_due.h"
+#include "clusterctl/cli/subprocess.h"
 #include "clusterctl/cli/table.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "file/file.h"
 #include "process/clock.h"
@@ -44,8 +47,9 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 			   struct ctl_error *ret_error)
 {
 	const struct backup_point *point = subject->found.point;
-	_cleanup_(freep) char *text = NULL;
+	_cleanup_(freep) char *text = NULL, *line = NULL;
 
+	job_begin(ctl, subject->found.name);
 	if (cli_has(ctl->call, "plan"))
 		*ret = json_pack("{s:s,s:s,s:n}", "result", "planned", "text",
 				 "it would be verified", "screenshot");
@@ -55,9 +59,11 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 	json_object_set_new(*ret, "vm", json_string(subject->found.name));
 	json_object_set_new(*ret, "point", json_string(point->name));
 	text = table_clean(field_text(*ret, "text"));
+	line = mem_printf("%s %s: %s: %s", field_text(*ret, "vm"), field_text(*ret, "point"),
+			  field_text(*ret, "result"), text);
+	job_hear(line, field_is(*ret, "result", "failed"));
 	if (!ctl->json)
-		printf("%s %s: %s: %s\n", field_text(*ret, "vm"), field_text(*ret, "point"),
-		       field_text(*ret, "result"), text);
+		puts(line);
 	fflush(stdout);
 	return true;
 }
@@ -131,7 +137,8 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 	    (!subject_is_due(&subject, is_leader) || subject_verify(ctl, &subject, &row, &error)))
 		return row;
 	if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
-		if (is_leader && !cli_has(ctl->call, "plan"))
+		job_hear(error.text, true);
+		if (is_leader && !cli_has(ctl->call, "plan") && !subprocess_was_interrupted())
 			tell_not_verified(ctl, query.name, &error);
 		ctl_say("%s is not verified: %s", field_text(vm, "name"), error.text);
 		row = json_pack("{s:s,s:o?,s:n,s:s,s:n}", "result", "not-tried", "text",
@@ -156,6 +163,7 @@ static int verify_due(struct ctl *ctl)
 		return ctl_fail(ctl, &error);
 	is_leader = field_number(json_object_get(status, "standing"), "leader") ==
 		    field_number(json_object_get(status, "node"), "id");
+	ctl->has_many = true;
 	json_array_foreach(vms, i, vm) {
 		json_t *row = verify_if_due(ctl, vm, is_leader);
 
@@ -164,6 +172,8 @@ static int verify_due(struct ctl *ctl)
 			exit = EXIT_FAILED;
 		if (row)
 			json_array_append_new(rows, row);
+		if (subprocess_was_interrupted())
+			break;
 	}
 	if (ctl->json)
 		return ctl_print_json(json_incref(rows)) ?: exit;

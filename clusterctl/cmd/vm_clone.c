@@ -15,6 +15,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/import/admission.h"
 #include "clusterctl/import/import.h"
@@ -549,9 +550,12 @@ static int clone_make(struct clone *clone)
 		import->kept = mem_printf("%s.xml", import->name);
 	import->finish = finish_files;
 	import->done = "cloned";
+	if (has_files)
+		job_begin(import->ctl, import->name);
 	if (has_files ? !import_copy_all(import, &error)
 		      : import->has_place && !import_check_space(import, &error))
 		return ctl_fail(import->ctl, &error);
+	job_no_return();
 	restart_timeout(import->ctl);
 	exit = definition_add_with(import->ctl, import->call, import->xml, clone->more, &added);
 	if (added)

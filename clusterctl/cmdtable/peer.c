@@ -58,6 +58,7 @@ static const struct cli_command commands[] = {
 		.words = "peer answer",
 		.args = { { "PEER", CLI_PEER, CLI_ONE } },
 		.flags = CLI_HIDDEN,
+		.job = "replica-switch",
 		.run = cmd_peer_answer,
 		.brief = "answer a question of a peer",
 		.help = "Reads a question as JSON from stdin, and writes the answer to stdout. The "

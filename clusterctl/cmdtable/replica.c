@@ -111,6 +111,7 @@ static const struct cli_command commands[] = {
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
+		.job = "replica-test",
 		.run = cmd_replica_test,
 		.brief = "start a copy for a test, while the VM runs elsewhere",
 		.help = "Makes the VM NAME-test of a point that has arrived, and starts it with "
@@ -133,6 +134,7 @@ static const struct cli_command commands[] = {
 		.args = { { "VM", CLI_VM, CLI_ONE } },
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES | CLI_ONE_VM,
+		.job = "replica-switch",
 		.run = cmd_replica_switch,
 		.brief = "move a VM to the other site, without loss",
 		.help = "Shuts the VM down, sends its last changes, and starts it at the other "
@@ -151,6 +153,7 @@ static const struct cli_command commands[] = {
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
+		.job = "replica-failover",
 		.run = cmd_replica_failover,
 		.brief = "start a VM here, because its site is dead",
 		.help = "Starts the VM from a point that has arrived; all that it has written "

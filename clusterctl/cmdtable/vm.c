@@ -321,6 +321,7 @@ static const struct cli_command commands[] = {
 		},
 		.keys = add_keys,
 		.flags = CLI_CHANGES,
+		.job = "import",
 		.run = cmd_vm_import,
 		.brief = "bring a VM from another host or hypervisor",
 		.help = "Makes a VM from a definition of another host's libvirt (virsh dumpxml), "
@@ -353,6 +354,7 @@ static const struct cli_command commands[] = {
 		},
 		.keys = add_keys,
 		.flags = CLI_CHANGES | CLI_ONE_VM,
+		.job = "clone",
 		.run = cmd_vm_clone,
 		.brief = "make a new VM from a template or a stopped VM",
 		.help = "Copies a template, or a VM that is off, and starts the copy. It has a new "

@@ -69,6 +69,7 @@ static const struct cli_command commands[] = {
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES,
+		.job = "restore",
 		.run = cmd_vm_backup_restore,
 		.brief = "bring a VM or a disk back from a backup",
 		.help = "Copies the disks of a point, by default the newest, to new images; it "
@@ -92,6 +93,7 @@ static const struct cli_command commands[] = {
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 		},
+		.job = "verify",
 		.run = cmd_vm_backup_verify,
 		.brief = "find out whether a backup boots",
 		.help = "Checks the sums of a point, by default the newest, and boots a copy of it "

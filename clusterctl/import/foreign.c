@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/import/files.h"
 #include "clusterctl/import/import.h"
 #include "clusterctl/import/ovf_manifest.h"
@@ -298,6 +299,8 @@ static bool entry_check(const struct reading *reading, const struct ovf_manifest
 		return true;
 	}
 	ctl_say("Checking %s (%s)", entry->name, text_format_bytes(size, entry->bytes));
+	job_begin(reading->import->ctl, reading->told.name);
+	job_step(0, "verifying the checksum of %s", entry->name);
 	r = ovf_manifest_check(entry);
 	if (r == -EBADMSG)
 		*ret_error = ctl_error_make(

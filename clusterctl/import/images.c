@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/import/admission.h"
 #include "clusterctl/import/import.h"
 #include "clusterctl/import/virt_v2v.h"
@@ -308,6 +309,7 @@ static bool convert_guest(struct import *import, const char *directory, struct c
 		return false;
 	argv_add_all(&tool.words, virt_v2v, "-i", "libvirtxml", source, "-o", "local", "-os",
 		     directory, "-of", import->copies[0].format, "-on", import->name, NULL);
+	job_step(0, "converting the guest with virt-v2v");
 	r = subprocess_run(&tool);
 	unlink(source);
 	remove_overlays(import);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/discard.h"
@@ -510,6 +511,9 @@ static void on_progress(void *context, const char *text)
 	int percent = at ? (int)strtol(at + 1, NULL, 10) : 0;
 	uint64_t took_ms = clock_ms() - progress->begun_ms;
 
+	if (percent > 0 && percent <= 100)
+		job_progress(progress->copy->image.size -
+			     progress->copy->image.size / 100 * (uint64_t)(100 - percent));
 	if (!progress->live || percent <= progress->shown || percent > 100)
 		return;
 	progress->shown = percent;
@@ -536,6 +540,7 @@ bool import_convert_image(const struct import *import, const struct import_copy 
 		argv_add_all(&tool.words, "-n", "-t", "none", NULL);
 	image_add_words(&copy->image, &tool.words);
 	argv_addf(&tool.words, "%s/%s", directory, copy->file);
+	job_step(copy->image.size, "copying %s", copy->what);
 	r = subprocess_run(&tool);
 	if (progress.shown)
 		fprintf(stderr, "\r\033[K");
@@ -633,6 +638,7 @@ static bool import_fill_staging(struct import *import, struct incoming *incoming
 	    (import->kept && !keep_definition(import, directory, ret_error)) ||
 	    (import->finish && !import->finish(import, directory, ret_error)))
 		return false;
+	job_step(0, "flushing the copies to the volume");
 	if (subprocess_interrupted())
 		buf_append_str(&why, "it was interrupted");
 	else if (staging_land(incoming, &why) == 0)
@@ -909,7 +915,12 @@ int import_land_and_add(struct import *import)
 	struct ctl_error error = { 0 };
 
 	import->kept = import_free_file(import, import->name, "xml");
-	return import_copy_all(import, &error) ? add_copied(import) : ctl_fail(import->ctl, &error);
+	job_begin(import->ctl, import->name);
+	if (!import_copy_all(import, &error))
+		return ctl_fail(import->ctl, &error);
+	job_no_return();
+	job_advise("");
+	return add_copied(import);
 }
 
 /* A disk that is in its place already may be another VM's: find that before hours of copying. */

@@ -115,6 +115,11 @@ void turn_work(struct ctl *ctl)
 		json_auto_t *record = turn.record = read_record(ctl);
 		const char *next;
 
+		/* This wait may take hours, so the cluster checks the step only after it. */
+		if (field_number(record, "waits_for")) {
+			clock_sleep(PAUSE_MS);
+			continue;
+		}
 		/* The cluster answers a try that is not safe with the failure of the turn. */
 		if (!json_object_size(record) || !turn_report(&turn, "try", NULL, NULL) ||
 		    !is_current(&turn))

@@ -7,6 +7,7 @@
 #include "backup/peer/visit.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/site/bridges.h"
 #include "clusterctl/site/copies.h"
@@ -199,6 +200,8 @@ static void show_progress(const struct ctl *ctl, const json_t *replica)
 {
 	char done[TEXT_QUANTITY_SIZE], total[TEXT_QUANTITY_SIZE];
 
+	job_step((uint64_t)field_number(replica, "total"), "sending a restore point");
+	job_progress((uint64_t)field_number(replica, "done"));
 	if (ctl->live && field_number(replica, "total"))
 		fprintf(stderr, "\033[Ksent: %s of %s\r",
 			text_format_bytes(done, (uint64_t)field_number(replica, "done")),

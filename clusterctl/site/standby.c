@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/store_watch.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/note.h"
 #include "clusterctl/vm/new_disk.h"
@@ -111,6 +112,7 @@ static int survey_disk(struct update *update, size_t index)
 	base = disk->is_new ? NULL : update->base;
 	if (base && strcmp(base->name, update->point->name) == 0)
 		return 0;
+	job_step(0, "verifying the checksums of %s", now->target);
 	return backup_delta_check(update->point, base, now->target, NULL, update->why)
 		       ?: backup_delta_open(update->point, base, now->target, NULL, &disk->delta,
 					    update->why);
@@ -154,6 +156,7 @@ static int write_extent(void *context, const struct backup_extent *extent, struc
 			? nbd_pwrite(image->nbd, extent->data, extent->length, extent->offset, 0)
 			: nbd_zero(image->nbd, extent->length, extent->offset, 0);
 
+	job_advance(NULL, extent->data ? extent->length : 0);
 	return r < 0 ? backup_image_fail(image, why) : 0;
 }
 
@@ -168,6 +171,7 @@ static int write_disk(const struct standby_disk *disk, struct buf *why)
 		return 0;
 	if (disk->is_new && new_disk_create(disk->path, format, disk->disk->size, true, &said) < 0)
 		return backup_fail(why, -EIO, "%s cannot be made: %s", disk->path, said);
+	job_step(backup_delta_bytes(disk->delta, 0), "writing standby disk %s", disk->disk->target);
 	r = backup_image_reopen_as(disk->path, format, &image, why);
 	if (r == 0)
 		r = backup_delta_read(disk->delta, 0, write_extent, image, NULL, why);

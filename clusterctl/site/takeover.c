@@ -9,6 +9,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "clusterctl/backup/restore_settings.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/site/arrival.h"
@@ -247,6 +248,7 @@ static bool make_files(struct takeover *takeover, const json_t *volume,
 
 	if (!standby_update(takeover->ctl, path, restore->found.point, 0, ret_error))
 		return false;
+	job_no_return();
 	r = staging_join(path, import_directory(&restore->import), &incoming, &why);
 	for (size_t i = 0; r == 0 && i < restore->files_n; i++)
 		if (restore->files[i].path)
@@ -401,6 +403,7 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 		json_decref(takeover->note);
 		takeover->note = note;
 	}
+	job_no_return();
 	found_point_release(&restore->found);
 	if (wish->is_plan)
 		return true;
@@ -570,6 +573,7 @@ bool takeover_run(struct site *site, struct copy *copy, const struct takeover_wi
 	find_note(&takeover, copy->uuid);
 	if (!reach_record(&takeover, ret_error))
 		return false;
+	job_no_return();
 	verdict = verdict_of(&takeover);
 	if (takeover.note && !wish->is_plan && !finish(&takeover, verdict, ret_error))
 		return false;

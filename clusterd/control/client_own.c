@@ -7,7 +7,9 @@
 
 #include "api/json_field.h"
 #include "base/text.h"
+#include "clusterd/core/job/job.h"
 #include "clusterd/core/outside/outside.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/log.h"
 #include "clusterd/secrets.h"
 #include "clusterd/store/backup.h"
@@ -281,6 +283,39 @@ void control_client_backed_up(struct client *client)
 	control_client_send(client, data_of_backup(operator, &copy), true);
 }
 
+/* ---------------------------------------------------------------- jobs */
+
+/* Passes a job's progress on to all nodes, and tells its command what the records say. */
+static void take_job_report(struct client *client, const json_t *request)
+{
+	struct control *operator= client->operator;
+	const struct state *state = core_state(operator->core);
+	const Wire__Operation *op = job_with_key(state, field_text(request, "key"));
+	Wire__Progress progress = WIRE__PROGRESS__INIT;
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	struct event event = { .kind = EVENT_AGENT_NEWS, .news = &news };
+
+	progress.step = (char *)field_text(request, "step");
+	progress.done = (uint64_t)field_number(request, "done");
+	progress.total = (uint64_t)field_number(request, "total");
+	if (strlen(progress.step) >= JOB_STEP_SIZE ||
+	    !wire_text_ok(progress.step, strlen(progress.step), false)) {
+		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "step");
+		return;
+	}
+	control_client_send(client,
+			    json_pack("{s:b,s:b,s:s}", "can_record",
+				      operator->open && feature_level(state) >= FEATURE_JOBS,
+				      "running", job_is_running(op), "cancelled_by",
+				      op ? op->job->cancelled_by : ""), true);
+	if (!op)
+		return;
+	progress.operation = op->id;
+	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
+	news.progress = &progress;
+	operator->runtime->event(operator->runtime->context, &event);
+}
+
 /* ---------------------------------------------------------------- any of them */
 
 static const struct own_verb {
@@ -298,6 +333,7 @@ static const struct own_verb {
 	{ "as-root", ROLE_ADMINISTRATOR, open_root },
 	{ "read-as-root", ROLE_READER, open_root_reader },
 	{ "backup", ROLE_ADMINISTRATOR, begin_backup },
+	{ "job-report", ROLE_ADMINISTRATOR, take_job_report, { "key", "step", "done", "total" } },
 	{ "channel-secret", ROLE_ADMINISTRATOR, tell_channel_secret, { "name" } },
 };
 

@@ -35,6 +35,7 @@ struct view_source {
 	int32_t utc_offset_s;	/* of the local time; only the status needs it */
 	const struct usage_counters *usage;	/* NULL: nothing is known */
 	struct outlook *outlook; /* shared by all readers; NULL: protection ignores other VMs */
+	const struct idmap *job_reports;	/* NULL: nothing is known */
 };
 
 enum { JUDGE_NODES = 64 };

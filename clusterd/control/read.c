@@ -410,6 +410,20 @@ static int page_operation(struct read_request *reading, const struct view_source
 	return 0;
 }
 
+static int page_jobs(struct read_request *reading, const struct view_source *source,
+		     json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
+{
+	*ret_data = json_array();
+	for (size_t i = 0; i < state_running_count(source->state); i++) {
+		const Wire__Operation *op = state_running_at(source->state, i);
+
+		if (op->job)
+			json_array_append_new(*ret_data, view_make(&view_operation, source, op));
+	}
+	*ret_last = true;
+	return 0;
+}
+
 static int page_progress(struct read_request *reading, const struct view_source *source,
 			 json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
@@ -587,6 +601,7 @@ static const struct verb verbs[] = {
 	{ "settings", 0, 0, page_settings },
 	{ "operations", 0, 0, page_list, WIRE__TABLE__TABLE_OPERATION, &view_operation },
 	{ "operation", KEY_OPERATION, 0, page_operation },
+	{ "jobs", 0, 0, page_jobs },
 	{ "incidents", 0, 0, page_list, WIRE__TABLE__TABLE_INCIDENT, &view_incident },
 	{ "events", 0, KEY_AFTER | KEY_LIMIT | KEY_FOLLOW, page_events, WIRE__TABLE__TABLE_EVENT,
 	  &view_event },
@@ -811,6 +826,7 @@ struct view_source read_view_source(const struct read_source *source, struct sta
 		.membership = core_membership(source->core), .unseen_ms = source->unseen_ms,
 		.busy = core_balance(source->core),
 		.turns = turns, .usage = source->usage, .outlook = source->outlook,
+		.job_reports = core_job_reports(source->core),
 	};
 
 	core_standing(source->core, &view.standing);

@@ -6,12 +6,28 @@
 #include "clusterd/core/maintain/maintenance.h"
 #include "wire/json.h"
 
+static uint64_t awaited_job(const struct view_source *source, const Wire__Turn *turn)
+{
+	const Wire__Operation *op = maintenance_awaited_job(source->state, turn);
+
+	return op && maintenance_has_work(maintenance_of(source->state), turn->node) ? op->id : 0;
+}
+
+static json_t *turn_awaited_job(const struct view *view)
+{
+	const Wire__Turn *turn = view->record;
+
+	return view_number(turn->tries ? 0 : awaited_job(view->source, turn));
+}
+
 static const struct view_field turn_fields[] = {
 	{ "node", NUMBER, "the id of the node" },
 	{ "node_name", NODE_NAME, "its name", .from = "node" },
 	{ "step", WORD, "how far it is" },
 	{ "since_ms", NUMBER, "since when; 0: it has not begun" },
 	{ "reason", TEXT, "why that step has failed; else `\"\"`" },
+	{ "waits_for", NUMBER, "the operation of a job that the node waits for; 0: none",
+	  turn_awaited_job },
 	{ "was_drained", BOOLEAN, "it was drained before, and stays so" },
 	{ 0 },
 };
@@ -70,6 +86,8 @@ int read_turn(struct read_request *reading, const struct view_source *source, js
 	view_set_text(json, "name", node->name);
 	view_set_bool(json, "is_first", !maintenance_count(run, TURN(DONE), TURN(DONE)));
 	view_set_number(json, "away", maintenance_count(run, TURN(PATCHING), TURN(REBOOTING)));
+	view_set_number(json, "waits_for",
+			awaited_job(source, maintenance_turn(run, source->node)));
 	view_set_bool(json, "witness", node->witness);
 	view_set_number(json, "settle_s",
 			state_setting_number(source->state, SET_MAINTAIN_SETTLE_S));

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/spelling.h"
+#include "clusterd/core/job/apply_job.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
@@ -37,6 +38,9 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_NODE_DOWN] = apply_node_down,
 	[WIRE__COMMAND__BODY_VALIDATION_KEEP] = apply_validation_keep,
 	[WIRE__COMMAND__BODY_SOAK_STEP] = apply_soak_step,
+	[WIRE__COMMAND__BODY_JOB_STATE] = apply_job_state,
+	[WIRE__COMMAND__BODY_JOB_CANCEL] = apply_job_cancel,
+	[WIRE__COMMAND__BODY_JOB_LOST] = apply_job_lost,
 	[WIRE__COMMAND__BODY_MEASURE_REPORT] = apply_measure_report,
 	[WIRE__COMMAND__BODY_NODE_DRAIN] = apply_node_drain,
 	[WIRE__COMMAND__BODY_DRAIN_END] = apply_drain_end,

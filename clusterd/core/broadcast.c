@@ -3,9 +3,11 @@
  * Reports of agents that go to all members, in one order, but into no record: progress, loads,
  * and what guests say of themselves.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "clusterd/core/core_private.h"
+#include "clusterd/core/job/job.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/trouble/guest_facts.h"
@@ -15,6 +17,7 @@
 
 /* A little more than it takes to start a destination's QEMU, so that no link idles meanwhile. */
 enum { ENDING_MS = 4000 };
+enum { JOB_ROUNDING_MS = 10000 };
 
 /* NULL: it stays here. */
 static const ProtobufCMessage *body_of(const Wire__AgentNews *news, uint16_t *ret_type)
@@ -22,7 +25,8 @@ static const ProtobufCMessage *body_of(const Wire__AgentNews *news, uint16_t *re
 	switch (news->body_case) {
 	case WIRE__AGENT_NEWS__BODY_PROGRESS:
 		*ret_type = FRAME_PROGRESS;
-		return news->progress->domain ? &news->progress->base : NULL;
+		return news->progress->domain || news->progress->operation ? &news->progress->base
+									   : NULL;
 	case WIRE__AGENT_NEWS__BODY_LOAD:
 		*ret_type = FRAME_LOAD;
 		return &news->load->base;
@@ -69,11 +73,38 @@ void broadcast_keep_progress(struct core *core, uint64_t vm, const Wire__Progres
 		reconcile_queue_hear(&core->queue, TOPIC_ENDING);
 }
 
+static void hear_job(struct core *core, uint32_t sender, const Wire__Progress *progress)
+{
+	const Wire__Operation *op = state_operation(core->state, progress->operation);
+	struct job_report *report;
+
+	/* A lost job reports before it runs again, or its old silence would end it once more. */
+	if (!op || !op->job || op->node != sender)
+		return;
+	report = job_report_of(&core->jobs, core->state, op->id);
+	/* Each change costs the leader a pass, so the time is rounded up for a few reports. */
+	if (report->heard_ms < core->now_ms || report->epoch != core->standing.epoch) {
+		report->heard_ms = core->now_ms + JOB_ROUNDING_MS;
+		report->epoch = core->standing.epoch;
+		reconcile_queue_hear(&core->queue, TOPIC_ENDING);
+	}
+	report->done = progress->done;
+	report->total = progress->total;
+	snprintf(report->step, sizeof(report->step), "%s", progress->step);
+}
+
+const struct idmap *core_job_reports(const struct core *core)
+{
+	return &core->jobs;
+}
+
 static void hear_progress(struct core *core, uint32_t sender, const Wire__Progress *progress)
 {
 	const Wire__Vm *vm = progress->domain ? state_vm(core->state, progress->domain->vm) : NULL;
 
-	if (vm && progress->checked_for)
+	if (progress->operation)
+		hear_job(core, sender, progress);
+	else if (vm && progress->checked_for)
 		way_on_hear(core, sender, progress);
 	else if (vm)
 		broadcast_keep_progress(core, vm->id, progress);

@@ -81,6 +81,7 @@ void core_free(struct core *core)
 	two_node_fence_free(&core->two_node);
 	idmap_free(&core->progress, wire_free);
 	idmap_free(&core->checks, wire_free);
+	idmap_free(&core->jobs, free);
 	loads_free(&core->loads);
 	leader_free(core->leader);
 	executor_free(core->executor);

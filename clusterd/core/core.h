@@ -99,6 +99,8 @@ int core_may_run(const struct core *core, const char *uuid, enum core_right righ
 const Wire__Progress *core_progress(const struct core *core, uint64_t vm);
 /* The same of a disk that is moved, or merged. */
 const Wire__Progress *core_disk_progress(const struct core *core, uint64_t vm);
+/* The last reports of the jobs, by operation (clusterd/core/job/job.h). */
+const struct idmap *core_job_reports(const struct core *core);
 /* By that report, the VM's memory will have been copied in a few seconds. */
 bool core_is_ending(const struct core *core, uint64_t vm);
 

@@ -53,6 +53,7 @@ struct core {
 	struct idmap pendings;		/* by request: struct pending */
 	struct idmap progress;		/* by VM: Wire__Progress */
 	struct idmap checks;		/* the same, with the last check (vm/way_on.h) */
+	struct idmap jobs;		/* by operation: struct job_report */
 	struct loads loads;
 	struct digest_vote digests;
 	struct reconcile_queue queue;

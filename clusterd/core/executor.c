@@ -167,7 +167,7 @@ static void learn_progress(struct core *core, const Wire__Progress *progress)
 		exec_peers_progress(core, progress);
 	else if (vm)
 		broadcast_keep_progress(core, vm->id, progress);
-	else if (!progress->domain)
+	else if (!progress->domain && !progress->operation)
 		exec_backup_progress(core, progress);
 }
 

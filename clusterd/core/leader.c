@@ -98,6 +98,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 		leader_follow(core, update);
 		leader_balance(core, update);
 	}
+	leader_jobs(core, update);
 	leader_maintenance(core, update);
 	leader_moves(core, update);
 	leader_backups(core, update);

@@ -226,6 +226,9 @@ void leader_uplinks(struct core *core, struct update *update);
 /* leader_follow.c */
 void leader_follow(struct core *core, struct update *update);
 
+/* clusterd/core/job/leader_job.c */
+void leader_jobs(struct core *core, struct update *update);
+
 /* clusterd/core/maintain/leader_maintenance.c: whose turn it is to be patched. */
 void leader_maintenance(struct core *core, struct update *update);
 

@@ -39,6 +39,11 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/leader.h \
 	%D%/leader_private.c \
 	%D%/leader_private.h \
+	%D%/job/apply_job.c \
+	%D%/job/apply_job.h \
+	%D%/job/job.c \
+	%D%/job/job.h \
+	%D%/job/leader_job.c \
 	%D%/maintain/apply_maintenance.c \
 	%D%/maintain/leader_maintenance.c \
 	%D%/maintain/maintenance.c \
@@ -457,3 +462,5 @@ tests_unit_clusterd_core_cluster_test_corosync_conf_LDADD = tests/trace/libtrace
 EXTRA_DIST += %D%/README.md
 unit_tests += tests/unit/clusterd/core/maintain/test_maintenance
 tests_unit_clusterd_core_maintain_test_maintenance_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/job/test_job
+tests_unit_clusterd_core_job_test_job_LDADD = tests/trace/libtrace.a $(LDADD)

@@ -61,7 +61,7 @@ enum reconciler_id {
 #define TOPIC_OWN (UINT64_C(1) << 35)		/* what the reconciler itself did last */
 #define TOPIC_VM (UINT64_C(1) << 36)		/* a VM is on its roll */
 #define TOPIC_COPIES (UINT64_C(1) << 37)	/* whose copies are known to be right */
-#define TOPIC_ENDING (UINT64_C(1) << 38)	/* a live migration is about to end */
+#define TOPIC_ENDING (UINT64_C(1) << 38)	/* news of a live migration, a check or a job */
 #define TOPIC_LOADS (UINT64_C(1) << 39)		/* the nodes' loads: load_reports.h */
 #define TOPIC_BACKUP (UINT64_C(1) << 40)	/* the backup agent here has got further */
 #define TOPIC_PEERS (UINT64_C(1) << 41)		/* a peer agent here has */

@@ -33,6 +33,7 @@ dist_console_lib_DATA = \
 	%D%/lib/dom.js \
 	%D%/lib/elsewhere.js \
 	%D%/lib/graph.js \
+	%D%/lib/jobs.js \
 	%D%/lib/model.js \
 	%D%/lib/parts.js \
 	%D%/lib/vm_search.js \

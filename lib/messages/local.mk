@@ -20,6 +20,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/end.def \
 	%D%/fence.def \
 	%D%/fence.h \
+	%D%/job.def \
+	%D%/job.h \
 	%D%/judge.def \
 	%D%/judge.h \
 	%D%/guest.def \

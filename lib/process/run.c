@@ -121,11 +121,10 @@ int run_start(const struct run *run, struct running **ret)
 
 	if (pipe2(in, O_CLOEXEC) < 0 || pipe2(out, O_CLOEXEC) < 0 || pipe2(err, O_CLOEXEC) < 0)
 		r = -errno;
-	if (r == 0 && run->talks)
-		r = child_spawn(run, OWN_GROUP, (int[]){ in[0], STDERR_FILENO, STDERR_FILENO },
+	if (r == 0)
+		r = child_spawn(run, OWN_GROUP,
+				(int[]){ in[0], out[1], run->joins_errors ? out[1] : err[1] },
 				&pid);
-	else if (r == 0)
-		r = child_spawn(run, OWN_GROUP, (int[]){ in[0], out[1], err[1] }, &pid);
 	if (r == 0 && (pidfd = pidfd_open(pid, 0)) < 0) {
 		r = -errno;
 		kill(-pid, SIGKILL);

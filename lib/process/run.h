@@ -41,7 +41,7 @@ struct run {
 	 */
 	int death_signal;
 	const char *directory; /* in which it runs; NULL: ours */
-	bool talks;            /* to people: all that it writes goes to our stderr */
+	bool joins_errors;     /* what it writes to stderr counts as its output */
 	/* Called with its output as it comes, which then is not kept. */
 	void (*heard)(void *context, const char *text);
 	void *context;

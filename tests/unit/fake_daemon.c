@@ -137,6 +137,18 @@ static bool fits(const struct exchange *exchange, const char *text, size_t len)
 	return result;
 }
 
+/* Unless the script has them, this daemon is one from before the jobs. */
+static bool refuses_job_verb(int fd, const struct exchange *script, const char *text, size_t len)
+{
+	json_auto_t *request = json_loadb(text, len, 0, NULL);
+	const char *verb = json_string_value(json_object_get(request, "do"));
+
+	if (!verb || strncmp(verb, "job", 3) != 0 || fits(script, text, len))
+		return false;
+	fake_daemon_reply(fd, json_object_get(request, "id"), 0, NO("bad-request", "unknown"));
+	return true;
+}
+
 /* One connection, from that place of the script on; returns where it is then. */
 static const struct exchange *serve(int fd, const struct exchange *script, bool *ret_wrong)
 {
@@ -148,6 +160,8 @@ static const struct exchange *serve(int fd, const struct exchange *script, bool 
 
 		if (n <= 0 || n > FAKE_DAEMON_RECORD_MAX)
 			return script;
+		if (refuses_job_verb(fd, script, record, (size_t)n))
+			continue;
 		if (is_again(script) && fits(script + 1, record, (size_t)n))
 			script++;
 		if (is_again(script))

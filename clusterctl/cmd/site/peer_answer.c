@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/import/import.h"
 #include "clusterctl/site/copy_volume.h"
@@ -219,6 +220,11 @@ static bool run_takeover(struct asked *asked, const char *point, bool is_plan, j
 							 "arrived");
 	if (newest && (!point || strcmp(point, newest->name) == 0))
 		wish.point = newest->name;
+	/* The other site has handed the VM over, and would only ask again after a cancel. */
+	if (!is_plan) {
+		job_begin(asked->site.ctl, copy->name);
+		job_no_return();
+	}
 	return takeover_run(&asked->site, copy, &wish, ret_verdict, ret_error);
 }
 
@@ -347,6 +353,8 @@ int cmd_peer_answer(struct ctl *ctl, const struct cli_call *call)
 	if (!answer_question(ctl, &asked, &error)) {
 		_cleanup_(freep) char *clean = table_clean(error.text);
 
+		job_hear(clean, true);
+		job_end(error.exit ?: EXIT_FAILED);
 		json_decref(asked.answer);
 		asked.answer =
 			json_pack("{s:b,s:s,s:b}", "ok", false, "text", clean, "unknown",

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -158,6 +159,7 @@ int cmd_replica_failover(struct ctl *ctl, const struct cli_call *call)
 			return ctl_fail(ctl, &error);
 		wish.point = point->name;
 	}
+	job_begin(ctl, copy->name);
 	/* --timeout is not for the question to a dead site, nor for that to the user. */
 	if (ctl->timeout_ms)
 		ctl->end_ms = clock_ms() + ctl->timeout_ms;

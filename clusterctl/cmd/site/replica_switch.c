@@ -12,6 +12,7 @@
 #include "backup/draft.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_vms.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/snapshot_steps.h"
@@ -24,6 +25,9 @@
 #include "process/clock.h"
 
 #define NOTE ".switch"
+
+#define OFF_ADVICE "the VM may be off: repeat the command, " \
+		   "or run clusterctl replica stay and vm start"
 
 enum { PATIENCE_MS = 300000, HEARING_MS = 20000 };
 
@@ -132,6 +136,8 @@ static bool stop_vm(struct change_of_sides *sides, struct ctl_error *ret_error)
 				   sides->directory, strerror(-r));
 	if (is_meant_to_run(sides->vm))
 		ctl_say("Shutting %s down", sides->name);
+	job_step(0, "shutting the VM down");
+	job_advise(OFF_ADVICE);
 	sides->was_stopped = true;
 	return (field_true(sides->vm, "parked") ||
 		site_stop_vm(sides->ctl, sides->name, false, ret_error)) &&
@@ -160,6 +166,7 @@ static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 	if (runs || !field_number(json_object_get(replica_to(sides->vm, peer_name(sides)), "sent"),
 				  "job")) {
 		ctl_say("Sending a point of %s to %s", sides->name, peer_name(sides));
+		job_step(0, "creating a restore point");
 		if (!replica_sync(ctl, &sides->vm, peer_name(sides), ret_error))
 			return false;
 	}
@@ -179,12 +186,15 @@ static bool hand(struct change_of_sides *sides, struct ctl_error *ret_error)
 	json_t *fields, *sent;
 
 	ctl_say("Sending its last changes");
+	job_advise(OFF_ADVICE);
+	job_step(0, "creating the last restore point");
 	if (!replica_sync(sides->ctl, &sides->vm, peer_name(sides), ret_error))
 		return false;
 	sent = json_object_get(replica_to(sides->vm, peer_name(sides)), "sent");
 	fields = replica_ask(sides->name, "hand");
 	json_object_set_new(fields, "point",
 			    json_pack("{s:s}", "point", field_text(sent, "point")));
+	job_no_return();
 	return site_command(sides->ctl, "replica_ask", fields, ret_error) &&
 	       site_ask_vm(sides->ctl, sides->name, &sides->vm, ret_error);
 }
@@ -202,6 +212,8 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 	struct ctl *ctl = sides->ctl;
 	uint64_t end_ms = 0;
 
+	job_no_return();
+	job_step(0, "waiting for %s to take the VM over", peer_name(sides));
 	if (*handed_point(sides))
 		ctl_say("Asking %s to take it", peer_name(sides));
 	for (unsigned turn = 0; replica_side_is(sides->vm, "away") && !has_yielded(sides); turn++) {
@@ -417,10 +429,12 @@ int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	int exit;
 
-	if (!find_sides(&sides, &error) ||
-	    (!cli_has(call, "plan") &&
-	     (!site_lock_await(ctl, sides.directory, SITE_LOCK_SWITCH, &lock, &error) ||
-	      !site_ask_vm(ctl, sides.name, &sides.vm, &error))))
+	if (!find_sides(&sides, &error))
+		return ctl_fail(ctl, &error);
+	job_begin(ctl, field_text(sides.vm, "name"));
+	if (!cli_has(call, "plan") &&
+	    (!site_lock_await(ctl, sides.directory, SITE_LOCK_SWITCH, &lock, &error) ||
+	     !site_ask_vm(ctl, sides.name, &sides.vm, &error)))
 		return ctl_fail(ctl, &error);
 	sides.starts = has_run(&sides);
 	warn_of_what_stays(&sides);
@@ -430,6 +444,7 @@ int cmd_replica_switch(struct ctl *ctl, const struct cli_call *call)
 	    (replica_side_is(sides.vm, "leaving") && !hand(&sides, &error)) ||
 	    !ask_to_take(&sides, &answer, &error))
 		return fail_on_the_way(&sides, &error);
+	job_advise("");
 	note_remove(sides.directory, NOTE);
 	exit = report(&sides, answer);
 	await_record(&sides);

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/import/warm/copy_file.h"
 
@@ -137,12 +138,14 @@ static bool copy_blocks(struct copying *copying)
 {
 	bool ok = batch_ask(copying);
 
+	job_step(copying->size, "copying %s", copying->pass->disk->name);
 	for (uint64_t first = 0; ok && first < copying->blocks;) {
 		uint64_t end = copying->next;
 
 		ok = (end == copying->blocks || batch_ask(copying)) &&
 		     batch_receive(copying, first, end);
 		first = end;
+		job_progress(copying->size / copying->blocks * end);
 		if (copying->pass->live)
 			copy_show_progress(copying, end);
 	}

@@ -15,6 +15,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/import/warm/guest.h"
 #include "clusterctl/import/warm/progress.h"
 #include "clusterctl/vm/definition.h"
@@ -390,6 +391,8 @@ static bool warm_bar(struct warm *warm, struct ctl_error *ret_error)
 	     !warm_ask(warm, "", ctl_request("bar"), NULL, ret_error)))
 		return false;
 	warm_say_bar(warm);
+	job_advise("the guest stays blocked on its old host: repeat the command to finish the "
+		   "import, or undo it with --abandon");
 	return true;
 }
 
@@ -435,7 +438,7 @@ static int warm_bring(struct import *import)
 	    !warm_check_volume(warm, &error) ||
 	    !definition_try(import->ctl, import->call, import->xml, &error))
 		return ctl_fail(import->ctl, &error);
-	ctl_disconnect(import->ctl);
+	job_begin(import->ctl, import->name);
 	if (!warm_read_progress(warm, &error) ||
 	    (warm->is_last && !warm_check_own_bar(warm, &error)) || !warm_check_room(warm, &error))
 		return ctl_fail(import->ctl, &error);

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
@@ -80,6 +81,8 @@ static bool reader_read_line(struct warm_reader *reader, struct buf *line, struc
 static int reader_spawn(struct warm_reader *reader, const struct argv *words)
 {
 	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	sigset_t hang_up;
 	int ends[2], r;
 
 	reader->errors = memfd_create("errors", MFD_CLOEXEC);
@@ -89,7 +92,15 @@ static int reader_spawn(struct warm_reader *reader, const struct argv *words)
 	posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, reader->errors, STDERR_FILENO);
-	r = posix_spawnp(&reader->pid, words->items[0], &actions, NULL, argv_items(words), environ);
+	/* ssh shares the terminal, to ask for a password, and must outlive it as the job does. */
+	sigemptyset(&hang_up);
+	sigaddset(&hang_up, SIGHUP);
+	posix_spawnattr_init(&attributes);
+	posix_spawnattr_setsigmask(&attributes, &hang_up);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+	r = posix_spawnp(&reader->pid, words->items[0], &actions, &attributes, argv_items(words),
+			 environ);
+	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
 	close(ends[1]);
 	reader->stream = r == 0 ? fdopen(ends[0], "r") : NULL;

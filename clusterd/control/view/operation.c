@@ -2,6 +2,7 @@
 /* The operator's view of an operation, and of a migration's progress. */
 #include "clusterd/control/view/view.h"
 
+#include "clusterd/core/job/job.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "messages/message.h"
@@ -46,6 +47,8 @@ static json_t *view_operation_subject(const struct view *view)
 
 	if (view_operation_fences(operation))
 		return view_text(derived_name(view->source->state, operation->node));
+	if (operation->job)
+		return view_text(operation->vm_name);
 	if (operation->vm && !view_operation_vm(view))
 		return json_sprintf("%s (removed)", operation->vm_name);
 	return view_operation_vm_name(view);
@@ -122,6 +125,41 @@ static const struct view_field progress_internal[] = {
 const struct view_table view_progress = { "Progress", &wire__progress__descriptor, progress_fields,
 					  progress_internal };
 
+static const struct job_report *view_job_report(const struct view *view)
+{
+	static const struct job_report none;
+	const struct idmap *reports = view->source->job_reports;
+	const Wire__Operation *op = view->whole->record;
+	const struct job_report *report = reports ? idmap_get(reports, op->id) : NULL;
+
+	return report && job_is_running(op) ? report : &none;
+}
+
+static json_t *view_job_step(const struct view *view)
+{
+	return view_text(view_job_report(view)->step);
+}
+
+static json_t *view_job_done(const struct view *view)
+{
+	return view_number(view_job_report(view)->done);
+}
+
+static json_t *view_job_total(const struct view *view)
+{
+	return view_number(view_job_report(view)->total);
+}
+
+static const struct view_field job_fields[] = {
+	{ "step", TEXT, "what the command is doing; `\"\"` once it has ended", view_job_step },
+	{ "total", NUMBER, "the bytes of that step; 0: unknown", view_job_total },
+	{ "done", NUMBER, "how many of them are done", view_job_done },
+	{ "cancelled_by", TEXT, "who has asked to cancel it; `\"\"`: nobody" },
+	{ "lost", BOOLEAN, "it has stopped reporting; its outcome changes if it reports again" },
+	{ 0 },
+};
+static const struct view_table job_table = { "Job", &wire__job__descriptor, job_fields };
+
 static const struct view_field operation_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "kind", WORD, "what is done" },
@@ -148,6 +186,8 @@ static const struct view_field operation_fields[] = {
 	{ "marks", OBJECTS, "its steps", .of = &mark_table },
 	{ "course", OBJECT, "for a live migration that has ended, how it went; else `null`",
 	  .of = &view_progress },
+	{ "job", OBJECT, "for a long command of clusterctl, its progress; else `null`",
+	  .of = &job_table },
 	{ 0 },
 };
 static const struct view_field operation_internal[] = {

@@ -172,13 +172,13 @@ void apply_force_found(struct apply *apply, Wire__Vm *vm)
 
 /* ------------------------------------------------------------------ the rest */
 
-/* Operations of VMs have ended with these. */
+/* Operations of VMs have ended with these. A job may still run, and otherwise falls silent. */
 static void void_operations(struct apply *apply)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_OPERATION); i++) {
 		const Wire__Operation *op = state_at(apply->state, WIRE__TABLE__TABLE_OPERATION, i);
 
-		if (op->outcome == WIRE__OPERATION__OUTCOME__RUNNING)
+		if (op->outcome == WIRE__OPERATION__OUTCOME__RUNNING && !op->job)
 			apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__FAILED,
 				     MSG_CLUSTER_FORCED_OUTCOME);
 	}

@@ -50,8 +50,9 @@ static void watch_turn(struct core *core, const Wire__Maintenance *run, const Wi
 	_cleanup_(freep) char *why = NULL;
 	char time[TEXT_QUANTITY_SIZE];
 
-	/* Migrations have limits of their own. */
-	if (entry && acts && has_migration(core->state, turn->node))
+	/* Migrations have limits of their own, and a job takes as long as its disks need. */
+	if (entry && acts &&
+	    (has_migration(core->state, turn->node) || maintenance_awaited_job(core->state, turn)))
 		entry = 0;
 	if (watched->turn != entry) {
 		watched->turn = entry;

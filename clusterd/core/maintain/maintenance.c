@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/maintain/maintenance.h"
 
+#include <string.h>
+
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/job/job.h"
 #include "clusterd/core/state/record.h"
 #include "messages/maintain.h"
 
@@ -111,4 +114,15 @@ char *maintenance_say_stopped(const struct state *state, const Wire__Turn *turn)
 {
 	return mem_printf(MSG_MAINTAIN_STOPPED, node_name(state, turn->node),
 			  maintenance_step_word(turn->step), turn->reason);
+}
+
+/* The node also waits before its drain, so that it does not stand empty for hours. */
+const Wire__Operation *maintenance_awaited_job(const struct state *state, const Wire__Turn *turn)
+{
+	const Wire__Node *node = state_node(state, turn->node);
+	bool waits = turn->step == TURN(PREPARING) || turn->step == TURN(PATCHING) ||
+		     (turn->step == TURN(REBOOTING) && node &&
+		      strcmp(turn->boot, node->kernel_boot_id) == 0);
+
+	return waits && !*turn->reason ? job_on_node(state, turn->node) : NULL;
 }

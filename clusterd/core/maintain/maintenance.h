@@ -54,4 +54,7 @@ const char *maintenance_step_word(Wire__Turn__Step step);
 /* The sentence about a failed turn; the caller frees it. */
 char *maintenance_say_stopped(const struct state *state, const Wire__Turn *turn);
 
+/* The job that must end before the node tries the step of its turn; NULL: there is none. */
+const Wire__Operation *maintenance_awaited_job(const struct state *state, const Wire__Turn *turn);
+
 #endif

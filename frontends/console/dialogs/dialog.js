@@ -2,6 +2,7 @@
 // The one dialog that every change goes through: a form, what would come of it, and a button with a verb.
 import { run } from "../lib/daemon.js";
 import { h, redraw } from "../lib/dom.js";
+import { jobProgress, runningJobs } from "../lib/jobs.js";
 import { fenceWarning, model, refresh } from "../lib/model.js";
 import { button, hint, notice } from "../lib/parts.js";
 import { commandLine } from "../lib/words.js";
@@ -130,6 +131,7 @@ async function submit(dialog) {
   const task = dialog.task(dialog.values);
   if (!isReady(dialog, task)) return;
   dialog.busy = true;
+  dialog.begunMs = model.look.time_ms;
   dialog.ran = undefined;
   if (dialog.leaves) close(dialog);
   redraw();
@@ -145,7 +147,9 @@ async function submit(dialog) {
 }
 
 function forecast(dialog, task) {
-  if (dialog.busy) return notice("busy", "Under way… It goes on if you close this dialog.");
+  const isOurs = job => job.on_name === model.status.node.name && job.begun_ms >= dialog.begunMs;
+  if (dialog.busy)
+    return [notice("busy", "Under way… It continues if you close this dialog."), runningJobs().filter(isOurs).map(jobProgress)];
   if (dialog.ran) return outcome(dialog.ran, "good", dialog.stays && !dialog.isBrief);
   if (typeof task === "string") return hint(task);
   const effect = !(dialog.planned && isRefused(dialog.planned)) && task.effect?.();

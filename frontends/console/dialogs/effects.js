@@ -109,8 +109,8 @@ export const EFFECTS = {
   "vm backup cancel": ([name]) => `The backup of ${name} that is under way would end. Earlier ones stay.`,
   "vm backup mount": args => `The files in a backup of ${args[0]} would appear read-only in ${args.at(-1)} on ${model.status.node.name}.`,
   "vm backup unmount": ([directory]) => `${directory} on ${model.status.node.name} would no longer show the files of a backup.`,
-  "operation cancel": ([id]) => `Operation ${id} would end, unless it is too late, and ` +
-    `${numbered("operations", id)?.subject ?? "its VM"} would stay where it is.`,
+  "operation cancel": ([id]) => `Operation ${id} would end, unless it is too late, and ` + (numbered("operations", id)?.job
+    ? "its command would stop as it does after Ctrl-C." : `${numbered("operations", id)?.subject ?? "its VM"} would stay where it is.`),
   "node add": ([name], { address, replace }) => [`The cluster would expect ${name} at ${address}.`,
     replace && `It takes the place of ${replace}.`, "You copy the keys, and start Corosync and clusterd there."],
   "node resume": ([name], { failback }) => [`${name} would take VMs again.`, failback && "Its VMs move back.", fenceWarning(name)],

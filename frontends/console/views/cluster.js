@@ -8,7 +8,7 @@ import { h } from "../lib/dom.js";
 import { detail, every, fenceWarning, hasRole, isCurrent, model, vmsOn } from "../lib/model.js";
 import { badge, card, heading, hint, link, menu, meter, nodeBadge, path, progress, toneOf, vmState } from "../lib/parts.js";
 import { count, mib, sum } from "../lib/words.js";
-import { recentEvents } from "./events.js";
+import { jobsCard, recentEvents } from "./events.js";
 import { drainLink, nodeMeters } from "./nodes.js";
 import { recommendations } from "./recommendations.js";
 import { soakLine } from "./soak.js";
@@ -119,6 +119,7 @@ export function clusterView() {
       menu("More", action("Consolidate", "consolidate"), action("Show headroom", "headroom"), action("Suspend fencing", "disarm"),
         action("Stop cluster", "cluster stop"))),
     soakLine(),
+    jobsCard(),
     figures(),
     h("div.grid", { class: isLarge() && "compact" }, model.nodes.map(nodeCard)),
     recommendations(),

@@ -2,6 +2,7 @@
 // Events and operations, newest first.
 import { action } from "../dialogs/command.js";
 import { h } from "../lib/dom.js";
+import { jobProgress, runningJobs } from "../lib/jobs.js";
 import { detail, model } from "../lib/model.js";
 import { badge, card, contains, heading, hint, loaded, path, search, table, tabs, toneOf } from "../lib/parts.js";
 import { duration, when } from "../lib/words.js";
@@ -29,10 +30,14 @@ export const recentEvents = (about, shown) => card("Recent events", h("a", { hre
 export const operationsTable = matches => loaded(detail({ do: "operations" }), all => table(all.filter(matches).slice(-SHOWN).reverse(), {
   Begun: one => h("time", when(one.begun_ms)),
   Operation: one => [h("strong", one.subject), ` ${one.kind}`, ["live", "quick"].includes(one.kind) && " migration", hint(one.reason)],
-  Result: one => [badge(one.outcome, one.ended_ms ? toneOf(one.outcome) : "busy"), hint(one.text)],
+  Result: one => [badge(one.outcome, one.ended_ms ? toneOf(one.outcome) : "busy"), hint(one.text),
+    one.job && !one.ended_ms && runningJobs().filter(job => job.id === one.id).map(jobProgress)],
   Took: one => one.ended_ms ? h("time", duration(one.ended_ms - one.begun_ms))
     : action("Cancel operation", "operation cancel", [`${one.id}`]),
 }));
+
+export const jobsCard = () => runningJobs().length > 0 &&
+  card("Running jobs", null, operationsTable(one => Boolean(one.job) && !one.ended_ms));
 
 export const eventsView = tab => [
   heading("Events", null, search(filter, "Filter", "Filter: web1 warning")),

@@ -109,7 +109,7 @@ function tabView(vm, tab, answer) {
     case "backups": return loaded(answer, vmBackups);
     case "definition": return definition(vm.name);
     case "events": return [restartsOf(vm.id).slice(0, 3), recentEvents(`vm ${vm.name}`, 30),
-      card("Operations", null, operationsTable(one => one.vm === vm.id))];
+      card("Operations", null, operationsTable(one => one.vm === vm.id || one.job && one.subject === vm.name))];
     default: return loaded(answer, whole => summary(vm, whole));
   }
 }
