@@ -90,7 +90,7 @@ static int discard_unneeded(const struct backup_catalogue *before, const struct 
 
 	for (size_t i = 0; r == 0 && i < before->n; i++)
 		if (now.n != before->n || strcmp(now.points[i]->name, before->points[i]->name) != 0)
-			return backup_fail(why, -ESTALE, "%s has changed meanwhile", vm_path);
+			return backup_fail(why, -ESTALE, "%s has changed in the meantime", vm_path);
 	for (size_t i = now.n; r == 0 && i-- > 0;) {
 		const struct backup_point *point = now.points[i];
 		_cleanup_(buf_free) struct buf need = { 0 };

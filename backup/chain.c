@@ -31,7 +31,7 @@ static const char *image_flaw(const struct backup_point *point, const char *targ
 	if (r == -ENOENT)
 		return "is missing";
 	if (r == -EBADMSG)
-		return "is damaged (it is no qcow2 file)";
+		return "is damaged (it is not a qcow2 file)";
 	if (r < 0) {
 		*error = r;
 		return "cannot be read";
@@ -39,7 +39,7 @@ static const char *image_flaw(const struct backup_point *point, const char *targ
 	backing = backup_qcow2_backing(disk->parent, target);
 	if (!header.is_plain || strcmp(header.backing, backing) != 0 ||
 	    (*backing && strcmp(header.backing_format, "qcow2") != 0))
-		return "is damaged (its header names other files or features than it should)";
+		return "is damaged (its header refers to unexpected files or features)";
 	if (header.size != disk->size ||
 	    header.length != backup_point_image(point, target)->sum.length)
 		return "is damaged (its size has changed)";
@@ -60,7 +60,7 @@ static int open_parent(const struct backup_point *child, const char *name,
 	if (r < 0)
 		return r == -ENOENT ? -EBADMSG : r;
 	if (parent->sequence >= child->sequence || strcmp(parent->uuid, child->uuid) != 0)
-		return backup_fail(why, -EBADMSG, "%s is no earlier backup of this VM", name);
+		return backup_fail(why, -EBADMSG, "%s is not an earlier backup of this VM", name);
 	*ret = steal_ptr(parent);
 	return 0;
 }
@@ -102,7 +102,7 @@ int backup_chain_read(const struct backup_point *point, const char *target,
 		r = open_parent(at, parent, &at, why);
 	}
 	if (chain.n)
-		buf_printf(why, ", and %s needs it",
+		buf_printf(why, ", and %s depends on it",
 			   *point->name == '.' ? "the new backup" : point->name);
 	return r;
 }

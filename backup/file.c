@@ -35,20 +35,21 @@ int backup_fail_at(struct buf *why, int error, const char *path)
 	case ENOSPC:
 	case EDQUOT:
 		return backup_fail(why, error,
-				   "the store has no room for %s: enlarge it, or remove backups "
-				   "there", path);
+				   "the backup store has no free space for %s: enlarge it, or "
+				   "remove some backups", path);
 	case EROFS:
-		return backup_fail(why, error, "the store is read-only: %s cannot be written",
+		return backup_fail(why, error,
+				   "the backup store is read-only: %s cannot be written",
 				   path);
 	case EACCES:
 	case EPERM:
 		return backup_fail(why, error,
-				   "the store denies access to %s: check its owner and mode, and "
-				   "root_squash on an NFS server", path);
+				   "the backup store denies access to %s: check its owner and "
+				   "mode, and root_squash on an NFS server", path);
 	case ENOENT:
 		return backup_fail(why, error, "%s is missing", path);
 	case EBADMSG:
-		return backup_fail(why, error, "%s is a link, or no regular file", path);
+		return backup_fail(why, error, "%s is a link, or is not a regular file", path);
 	default:
 		return backup_fail(why, error, "%s: %s", path, strerror(-error));
 	}

@@ -100,7 +100,7 @@ become_server(const struct argv *words, int listener, int errors_fd, pid_t paren
 	    fcntl(LISTEN_FD, F_SETFD, 0) == 0) {
 		close_range(LISTEN_FD + 1, ~0U, 0);
 		execvpe(words->items[0], argv_items(words), environment);
-		dprintf(STDERR_FILENO, "qemu-nbd of the package qemu-utils cannot be run");
+		dprintf(STDERR_FILENO, "qemu-nbd (package qemu-utils) cannot be run");
 	}
 	_exit(127);
 }
@@ -207,7 +207,7 @@ static int make_file(const char *path, const char *backing, uint64_t size, struc
 		return 0;
 	if (strstr(buf_str(&result.errors), "No space left"))
 		return backup_fail_at(why, -ENOSPC, path);
-	return backup_fail(why, -EIO, "%s cannot be made: %.*s", path,
+	return backup_fail(why, -EIO, "%s cannot be created: %.*s", path,
 			   (int)strcspn(buf_str(&result.errors), "\n"), buf_str(&result.errors));
 }
 
@@ -356,7 +356,9 @@ static int mark_all(struct backup_image *image, struct marking marking,
 				     callback, 0) < 0)
 			return backup_image_fail(image, why);
 		if (marking.reached <= at)
-			return backup_fail(why, -EIO, "qemu-nbd does not tell which blocks %s has",
+			return backup_fail(why, -EIO,
+					   "qemu-nbd did not report which blocks of %s are "
+					   "allocated",
 					   image->label);
 		backup_progress_step(progress, 0);
 	}

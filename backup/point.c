@@ -356,7 +356,7 @@ int backup_point_read(const char *path, struct backup_point **ret, struct buf *w
 	format = json_integer_value(json_object_get(root, "format"));
 	if (format > BACKUP_FORMAT)
 		return backup_fail(why, -EPROTONOSUPPORT,
-				   "%s has format %lld, which needs a later version of clusterd",
+				   "%s has format %lld, which needs a newer version of clusterd",
 				   record, format);
 	if (format != BACKUP_FORMAT || !read_record(root, point))
 		return backup_fail(why, -EBADMSG, "%s is damaged", record);
@@ -460,7 +460,7 @@ int backup_point_save(const struct backup_point *point, struct buf *why)
 	int r;
 
 	if (!root)
-		return backup_fail(why, -EILSEQ, "a text for %s is not UTF-8", record);
+		return backup_fail(why, -EILSEQ, "a string for %s is not valid UTF-8", record);
 	r = backup_file_write_json(record, root);
 	return r < 0 ? backup_fail_at(why, r, record) : 0;
 }

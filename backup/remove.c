@@ -92,7 +92,7 @@ static int switch_image(const char *point_path, const char *target, const char *
 		return r;
 	disk = backup_point_disk(before, target);
 	if (!disk)
-		return backup_fail(why, -ESTALE, "%s has changed meanwhile", point_path);
+		return backup_fail(why, -ESTALE, "%s has changed in the meantime", point_path);
 	free(disk->next_parent);
 	disk->next_parent = mem_strdup(parent);
 	disk->next_sum = *sum;
@@ -136,8 +136,9 @@ int backup_join(const struct backup_point *child, const char *target, size_t n,
 		r = backup_sums_check_top(&chain, n, progress, why);
 	if (r == 0 && copied == -ENOSPC)
 		r = backup_fail(why, copied,
-				"the store has no room to join %s of %s and %s: free some space "
-				"there", name, chain.points[n - 1]->name, child->name);
+				"the backup store is too full to merge %s of backups %s and %s: "
+				"free up space there",
+				name, chain.points[n - 1]->name, child->name);
 	else if (r == 0 && copied < 0)
 		r = backup_fail(why, copied, "%s", buf_str(&failure));
 	if (r == 0)
@@ -168,8 +169,7 @@ int backup_refuse_if_needed(const struct backup_point *other, const char *name, 
 			return backup_fail_at(why, r, path);
 		if (r == 0 && strncmp(header.backing, prefix, strlen(prefix)) == 0)
 			return backup_fail(why, -EBADMSG,
-					   "%s is built on %s, and its " BACKUP_RECORD
-					   " is damaged",
+					   "%s depends on %s, and its " BACKUP_RECORD " is damaged",
 					   other->name, name);
 	}
 	return 0;
@@ -217,7 +217,7 @@ static int remove_point(const char *vm_path, const char *name,
 	file_sync(point->path);
 	r = free_others(&catalogue, point, progress, why);
 	if (r == -EBADMSG)
-		buf_printf(why, ": %s stays until the backups that are built on it are removed",
+		buf_printf(why, ": %s is kept until the backups that depend on it are removed",
 			   name);
 	if (r == 0 && (r = backup_discard(point->path, progress)) < 0)
 		backup_fail_at(why, r, point->path);

@@ -166,8 +166,8 @@ int backup_store_check_mounted(const char *store, struct buf *why)
 	    access(mark, F_OK) == 0 || errno != ENOENT)
 		return 0;
 	return backup_fail(why, -ENOENT,
-			   "nothing is mounted at %s on this node: mount the store, or if that is "
-			   "the right directory, touch %s", store, mark);
+			   "nothing is mounted at %s on this node: mount the backup store or, if "
+			   "that is the right directory, run touch %s", store, mark);
 }
 
 /* NFS and GFS2 show locks of fcntl() to all nodes. The file is never deleted. */
@@ -201,7 +201,7 @@ int backup_lock(const char *vm_path, enum backup_lock kind, int *ret_fd, struct 
 	close(fd);
 	if (r != -EAGAIN && r != -EACCES)
 		return backup_fail(why, r, "%s cannot be locked: %s", path, strerror(-r));
-	return backup_fail(why, -EBUSY, "%s in %s: try again when that has ended",
+	return backup_fail(why, -EBUSY, "%s in %s: try again when that has finished",
 			   is_shared ? "a backup is being removed"
 				     : "a backup is being read, written or removed", vm_path);
 }

@@ -293,7 +293,7 @@ static int survey_point(struct survey *survey, const struct backup_point *point,
 			r = survey_file(survey, chain.points[k],
 					backup_point_image(point, target)->name, why);
 			if (r < 0)
-				buf_printf(why, ", and %s needs it", point->name);
+				buf_printf(why, ", and %s depends on it", point->name);
 		}
 	}
 	for (size_t i = 0; r == 0 && i < point->n_files; i++)
@@ -314,11 +314,13 @@ static void name_newest_good(struct survey *survey, const struct backup_point *p
 		int r = survey_point(survey, catalogue.points[i], &others);
 
 		if (r == 0)
-			buf_printf(why, "; the newest good point is %s", catalogue.points[i]->name);
+			buf_printf(why,
+				   "; the newest intact restore point is %s",
+				   catalogue.points[i]->name);
 		if (r != -EBADMSG && r != -EPROTONOSUPPORT)
 			return;
 	}
-	buf_append_str(why, "; this store has no good point of the VM");
+	buf_append_str(why, "; this backup store has no intact restore point of the VM");
 }
 
 int backup_sums_check(const struct backup_point *point, const struct backup_progress *progress,

@@ -80,7 +80,8 @@ static bool parse_timeout(struct ctl *ctl, const char *timeout)
 		return true;
 	if (text_parse_duration(timeout, &ctl->timeout_ms) < 0 || ctl->timeout_ms == 0) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--timeout is a time like 60s or 5m, not '%s'", timeout);
+				       "--timeout must be a duration like 60s or 5m, not '%s'",
+				       timeout);
 		ctl_fail(ctl, &error);
 		return false;
 	}

@@ -102,7 +102,7 @@ static void say_who_is_left(const struct turn *turns, size_t n)
 	if (failed.len)
 		ctl_say("Failed: %s", buf_str(&failed));
 	if (unknown.len)
-		ctl_say("Outcome not known: %s", buf_str(&unknown));
+		ctl_say("Outcome unknown: %s", buf_str(&unknown));
 	if (unasked.len)
 		ctl_say("Not tried: %s", buf_str(&unasked));
 }
@@ -147,7 +147,7 @@ static bool is_confirmed(const struct cli_call *call, const json_t *names)
 	if (!(call->command->flags & destroys) || cli_has(call, "yes") || cli_has(call, "plan"))
 		return true;
 	ctl_say("'%s' selects %s", cli_word(call, 0), list);
-	return confirm_can_ask("--yes") && confirm_ask("Go on with these?", NULL);
+	return confirm_can_ask("--yes") && confirm_ask("Continue with these VMs?", NULL);
 }
 
 static int run_selected(struct ctl *ctl, const struct cli_call *call, const json_t *names)
@@ -160,11 +160,12 @@ static int run_selected(struct ctl *ctl, const struct cli_call *call, const json
 
 	if (!json_array_size(names))
 		error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-				       "'%s' selects no VM; clusterctl vm list shows all",
+				       "'%s' matches no VM; see clusterctl vm list",
 				       cli_word(call, 0));
 	else if (takes_one && json_array_size(names) > 1)
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "%s takes one VM, and '%s' selects %s", call->command->words,
+				       "%s accepts only one VM, but '%s' selects %s",
+				       call->command->words,
 				       cli_word(call, 0), list);
 	else if (!is_confirmed(call, names))
 		return EXIT_FAILED;

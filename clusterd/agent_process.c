@@ -239,7 +239,7 @@ int agent_process_send(struct agent_process *child, uint16_t type, uint64_t requ
 static void agent_describe_exit(const siginfo_t *info, char *how, size_t size)
 {
 	if (info->si_code != CLD_EXITED)
-		snprintf(how, size, "ended by signal %d", info->si_status);
+		snprintf(how, size, "was killed by signal %d", info->si_status);
 	else if (info->si_status == 127)
 		snprintf(how, size, "could not be run");
 	else

@@ -291,7 +291,7 @@ static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_m
 	/* A passing error is retried; these two would repeat for ever. */
 	if (error == -EMSGSIZE || error == -EBADMSG)
 		queue_failure(agents, id, AGENT_VM,
-			      "it is larger than clusterd's vm agent can be told: make the "
+			      "the request is too large for clusterd's vm agent: make the "
 			      "definition smaller");
 	else
 		reply_expect(agents, id, AGENT_VM,
@@ -340,7 +340,7 @@ static void on_fence_dead(void *context, const char *how)
 	if (idmap_get(&agents->owed, ask))
 		log_warning("agent kind=%s ask=%" PRIu64 " no-answer reason=\"%s\"", name, ask,
 			    how);
-	snprintf(text, sizeof(text), "%.150s/clusterd-agent-%s %.80s, without an answer",
+	snprintf(text, sizeof(text), "%.150s/clusterd-agent-%s %.80s and gave no answer",
 		 agents->dir, name, how);
 	agent_process_free(fence->child);
 	idmap_remove(&agents->fences, ask);
@@ -467,7 +467,7 @@ static void ask_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 		    agent_kind_name(kind), id, strerror(-error));
 	snprintf(text, sizeof(text), "%.150s/clusterd-agent-%s could not be started: %s",
 		 agents->dir, agent_kind_name(kind),
-		 error == -EBUSY ? "too many are at work" : strerror(-error));
+		 error == -EBUSY ? "too many agents are running" : strerror(-error));
 	queue_failure(agents, id, kind, text);
 }
 

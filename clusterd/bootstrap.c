@@ -89,15 +89,16 @@ int bootstrap_add_node(struct bootstrap *genesis, const char *text, char *ret_wh
 	const char *flaw;
 
 	if (!parse_node_spec(text, &node)) {
-		snprintf(ret_why, size, "'%.100s' is no node: write ID=NAME,ADDRESS[,domain=X]"
-			 "[,link=ADDRESS][,learner][,witness] with Corosync's node id, 1 to %d",
+		snprintf(ret_why, size, "'%.100s' is not a valid node: use "
+			 "ID=NAME,ADDRESS[,domain=X][,link=ADDRESS][,learner][,witness], where ID "
+			 "is the Corosync node id, 1 to %d",
 			 text, GENESIS_NODES_MAX);
 		return -EINVAL;
 	}
 	flaw = text_address_flaw(node.address);
 	if (flaw) {
-		snprintf(ret_why, size, "The address %s of node %" PRIu32 " (%s) is %s: give one "
-			 "by which the other nodes reach it", node.address, node.id, node.name,
+		snprintf(ret_why, size, "The address %s of node %" PRIu32 " (%s) is %s: specify an "
+			 "address that the other nodes can reach", node.address, node.id, node.name,
 			 flaw);
 		return -EINVAL;
 	}
@@ -105,8 +106,9 @@ int bootstrap_add_node(struct bootstrap *genesis, const char *text, char *ret_wh
 		if (genesis->nodes[i].id == node.id ||
 		    strcmp(genesis->nodes[i].name, node.name) == 0 ||
 		    text_same_address(genesis->nodes[i].address, node.address)) {
-			snprintf(ret_why, size, "Node %" PRIu32 " (%s) has its id, name or address "
-				 "in common with node %" PRIu32 " (%s): each must be different",
+			snprintf(ret_why, size,
+				 "Node %" PRIu32 " (%s) has the same id, name or address as node "
+				 "%" PRIu32 " (%s): each must be unique",
 				 node.id, node.name, genesis->nodes[i].id, genesis->nodes[i].name);
 			return -EINVAL;
 		}
@@ -129,8 +131,8 @@ int bootstrap_set_ring(struct bootstrap *genesis, const char *text, char *ret_wh
 	int error = ring_token(text, &genesis->token_ms);
 
 	if (error)
-		snprintf(ret_why, size, "--ring is lan, fast, or how long Corosync waits for its "
-			 "token, 500ms to 60s, and not '%.100s'", text);
+		snprintf(ret_why, size, "--ring must be lan, fast, or a Corosync token timeout "
+			 "from 500ms to 60s, not '%.100s'", text);
 	return error;
 }
 
@@ -165,15 +167,15 @@ int bootstrap_check_place(const struct bootstrap *genesis, uint32_t node, const 
 		return 0;
 	if (here)
 		snprintf(ret_why, size,
-			 "Corosync calls this node %" PRIu32 ", which --node names %s, but this "
-			 "host is %s, which it gives the id %" PRIu32 ": give each node the nodeid "
+			 "This node's Corosync id is %" PRIu32 ", which --node assigns to %s, but "
+			 "this host is %s, listed with id %" PRIu32 ": give each node the nodeid "
 			 "that it has in corosync.conf",
 			 node, here->name, namesake->name, namesake->id);
 	else
 		snprintf(ret_why, size,
-			 "Corosync calls this node %" PRIu32 ", and no --node has that id: begin "
-			 "the cluster on one of its nodes, each with the nodeid that it has in "
-			 "corosync.conf",
+			 "This node's Corosync id is %" PRIu32 ", but no --node has that id: "
+			 "create the cluster on one of its nodes, and give each node the nodeid "
+			 "that it has in corosync.conf",
 			 node);
 	return -EXDEV;
 }
@@ -198,8 +200,8 @@ int bootstrap_voters(const struct bootstrap *genesis, uint32_t voters[GENESIS_VO
 	size_t able = count_able(genesis), n = 0, want;
 
 	if (able == 0) {
-		snprintf(ret_why, size, "A cluster needs nodes: give --node ID=NAME,ADDRESS for "
-			 "each, and not all of them as learners");
+		snprintf(ret_why, size, "A cluster needs at least one node that is not a learner: "
+			 "specify --node ID=NAME,ADDRESS for each node");
 		return -EINVAL;
 	}
 	want = able >= 5 ? 5 : able >= 3 ? 3 : 1;
@@ -286,9 +288,10 @@ static int check_links(const struct bootstrap *genesis, char *ret_why, size_t si
 
 			if (!address || (family && (!first || ring_family(first) == family)))
 				continue;
-			snprintf(ret_why, size, "With --ring Corosync needs IP addresses, in each "
-				 "link all IPv4 or all IPv6, and %s has %s: give another one with "
-				 "link=", genesis->nodes[i].name, address);
+			snprintf(ret_why, size,
+				 "With --ring, Corosync needs IP addresses, all IPv4 or all IPv6 "
+				 "on each link, but %s has %s: specify another address with link=",
+				 genesis->nodes[i].name, address);
 			return -EINVAL;
 		}
 	return 0;
@@ -304,8 +307,8 @@ int bootstrap_command(const struct bootstrap *genesis, const char *uuid, uint64_
 	int error;
 
 	if (!genesis->name || !text_valid_name(genesis->name, 63)) {
-		snprintf(ret_why, size, "A cluster needs a name of letters, digits, '.', '_' and "
-			 "'-': give --name");
+		snprintf(ret_why, size, "A cluster needs a name that consists of letters, digits, "
+			 "'.', '_' and '-': specify it with --name");
 		return -EINVAL;
 	}
 	error = genesis->token_ms ? check_links(genesis, ret_why, size) : 0;
@@ -369,8 +372,9 @@ int bootstrap_check_store(struct store *store, char *ret_why, size_t size)
 		return error;
 	}
 	if (error) {
-		snprintf(ret_why, size, "This node is part of a cluster already; a new one would "
-			 "lose it. If that is what you want, move its store away: " STORE_AWAY,
+		snprintf(ret_why, size, "This node already belongs to a cluster, and would lose "
+			 "its records by creating a new one. If that is what you want, move its "
+			 "store away: " STORE_AWAY,
 			 dir, dir, dir);
 		return -EEXIST;
 	}
@@ -396,7 +400,7 @@ int bootstrap_write(const struct bootstrap *genesis, struct store *store, char *
 	if (!error)
 		error = store_write_now(store, update.persists, update.persists_n);
 	if (error)
-		snprintf(ret_why, size, "The first entry could not be written: %s",
+		snprintf(ret_why, size, "The first log entry could not be written: %s",
 			 strerror(-error));
 	update_reset(&update);
 	return error;

@@ -225,15 +225,16 @@ static bool is_at_it(struct subject *subject)
 
 	if (look && !look->has_answered) {
 		if (subject->id == WIRE__SURVEY__SUBJECT__DRILL)
-			tell_why(subject, "a step of a test hangs on this node, and may still "
-					  "write: wait until its disks answer, or boot it");
+			tell_why(subject,
+				 "a test step is stuck on this node and may still write: wait "
+				 "until the node's disks respond, or reboot it");
 		return true;
 	}
 	for (; look; look = look->next)
 		n++;
 	if (n >= LOOKS_MAX)
-		tell_why(subject, "the disks of this node do not answer: what has looked at them "
-				  "before still hangs");
+		tell_why(subject, "the disks of this node do not respond: earlier disk checks are "
+			 "still stuck");
 	return n >= LOOKS_MAX;
 }
 

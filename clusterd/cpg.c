@@ -46,13 +46,13 @@ static const char *corosync_error_text(cs_error_t error)
 {
 	switch (error) {
 	case CS_ERR_LIBRARY:
-		return "corosync does not run";
+		return "corosync is not running";
 	case CS_ERR_TRY_AGAIN:
 		return "corosync is busy";
 	case CS_ERR_ACCESS:
-		return "corosync refuses this user";
+		return "corosync denies access to this user";
 	case CS_ERR_QUEUE_FULL:
-		return "a queue ran over";
+		return "a queue overflowed";
 	case CS_ERR_BAD_HANDLE:
 		return "the connection was closed";
 	case CS_ERR_SECURITY:

@@ -49,11 +49,11 @@ static int read_store(struct forcing *forcing, char *ret_why, size_t size)
 	int error = store_load(forcing->store, forcing->core);
 
 	if (error == -EBADMSG)
-		snprintf(ret_why, size, "A checksum in the store is wrong, or what it holds does "
-			 "not fit together: choose another node to go on with, or a backup");
+		snprintf(ret_why, size, "The store has a bad checksum or inconsistent contents: "
+			 "continue from another node, or from a backup");
 	else if (error == -EPROTO)
-		snprintf(ret_why, size, "It holds what a newer clusterd wrote, after the cluster's "
-			 "feature level was raised: install that version first");
+		snprintf(ret_why, size, "The store contains data that a newer clusterd wrote after "
+			 "the cluster's feature level was raised: install that version first");
 	else if (error)
 		snprintf(ret_why, size, "The store cannot be read: %s", strerror(-error));
 	if (error)
@@ -70,8 +70,8 @@ int force_new_cluster_new(struct store *store, bool restore, struct forcing **re
 	int error;
 
 	if (!node) {
-		snprintf(ret_why, size, "There is nothing to go on with: the store does not belong "
-			 "to any node yet, as its clusterd has never run with Corosync");
+		snprintf(ret_why, size, "There is no cluster to recover: the store does not belong "
+			 "to any node yet, because its clusterd has never run with Corosync");
 		return -ENODATA;
 	}
 	forcing = mem_new(struct forcing);
@@ -177,19 +177,19 @@ static void say_nodes(const struct forcing *forcing, FILE *out)
 
 		append_to_name_list(node->state == WIRE__NODE__STATE__UP ? &up : &rest, node->name);
 	}
-	say_list("last up", &up, out);
-	say_list("last not up", &rest, out);
+	say_list("were up", &up, out);
+	say_list("were not up", &rest, out);
 }
 
 static const char *say_vm(const struct state *state, const Wire__Vm *vm, char *text, size_t size)
 {
 	if (vm->phase == WIRE__VM__PHASE__SAVED)
-		snprintf(text, size, "its saved memory is given up");
+		snprintf(text, size, "its saved memory will be discarded");
 	else if (vm->n_maybe)
 		snprintf(text, size, "was on %s%s", node_name(state, vm->maybe[0]->node),
-			 vm->n_maybe > 1 ? ", or on another one" : "");
+			 vm->n_maybe > 1 ? ", or on another node" : "");
 	else if (location_check_sought(vm))
-		snprintf(text, size, "not known: not all nodes have looked for it");
+		snprintf(text, size, "unknown: not all nodes have checked whether they run it");
 	else
 		snprintf(text, size, "was not running");
 	return text;
@@ -207,11 +207,11 @@ static void say_vms(const struct forcing *forcing, FILE *out)
 		if (vm->unmanaged || vm->wanted == WIRE__VM__WANTED__STOPPED)
 			continue;
 		if (n++ == 0)
-			fprintf(out, "  VMs that are to run:\n");
+			fprintf(out, "  VMs that should run:\n");
 		fprintf(out, "    %-20s %s\n", vm->name, say_vm(state, vm, text, sizeof(text)));
 	}
 	if (n == 0)
-		fprintf(out, "  VMs that are to run: none\n");
+		fprintf(out, "  VMs that should run: none\n");
 }
 
 bool force_new_cluster_tell_again(const struct forcing *forcing, FILE *out)
@@ -224,15 +224,16 @@ bool force_new_cluster_tell_again(const struct forcing *forcing, FILE *out)
 	if (!forced)
 		return false;
 	fprintf(out,
-		"Cluster %s was forced already, on %s by %s at %s%s.\n"
-		"It was %s, and is %s since.\n"
-		"Forced again, it is another one once more: every node that has joined it since "
-		"must join anew,\n"
-		"without its cluster.db; VMs that do not run here are looked for anew; and what "
-		"was done since on\n"
-		"other nodes, if this one has not seen it, is lost. It brings nothing where VMs or "
-		"nodes are only\n"
-		"waited for: clusterctl status says for what, and what to do.\n\n",
+		"Cluster %s has already been forced, on %s by %s at %s%s.\n"
+		"Its uuid changed from %s to %s.\n"
+		"Forcing it again creates yet another cluster. Every node that has joined since "
+		"must join again,\n"
+		"without its cluster.db. All nodes are checked again for VMs that do not run here. "
+		"Changes on other\n"
+		"nodes that this node has not seen are lost. Forcing does not help if the cluster "
+		"is only waiting\n"
+		"for VMs or nodes: clusterctl status shows what it is waiting for, and what to "
+		"do.\n\n",
 		cluster->name, node_name(state, forced->node), forced->who,
 		format_time(time, forced->time_ms), forced->restore ? ", from a backup" : "",
 		forced->before, cluster->uuid);
@@ -261,8 +262,8 @@ void force_new_cluster_tell_key(const struct forcing *forcing, const char *path,
 	_cleanup_(buf_free) struct buf names = { 0 };
 	char why[WHY_SIZE];
 
-	snprintf(why, sizeof(why), "The key file %s is that of another cluster, or was made anew: "
-		 "put the right one there", path);
+	snprintf(why, sizeof(why), "The key file %s belongs to another cluster, or was recreated: "
+		 "replace it with the correct one", path);
 	secrets_load(path, &seal, why, sizeof(why));
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
@@ -271,8 +272,9 @@ void force_new_cluster_tell_key(const struct forcing *forcing, const char *path,
 			append_to_name_list(&names, fence->name);
 	}
 	if (names.len)
-		fprintf(out, "%s.\nWithout it these fence devices have no password, and prove "
-			"nothing: %s\n\n", why, buf_str(&names));
+		fprintf(out, "%s.\n"
+			"Without the key, these fence devices have no password and cannot fence a "
+			"node: %s\n\n", why, buf_str(&names));
 }
 
 void force_new_cluster_tell(const struct forcing *forcing, uint64_t wall_ms, const char *command,
@@ -282,7 +284,7 @@ void force_new_cluster_tell(const struct forcing *forcing, uint64_t wall_ms, con
 	const Wire__Cluster *cluster = state_cluster(state);
 
 	force_new_cluster_tell_again(forcing, out);
-	fprintf(out, "Cluster %s, as %s has it%s:\n", cluster->name,
+	fprintf(out, "Cluster %s, as recorded by %s%s:\n", cluster->name,
 		node_name(state, forcing->node), forcing->restore ? " in this backup" : "");
 	fprintf(out, "  uuid           %s\n", cluster->uuid);
 	say_time(forcing, wall_ms, out);
@@ -290,25 +292,22 @@ void force_new_cluster_tell(const struct forcing *forcing, uint64_t wall_ms, con
 	say_nodes(forcing, out);
 	say_vms(forcing, out);
 	fprintf(out,
-		"It would go on from there as a new cluster of that name, with %s as its only "
-		"voter.\n"
-		"\n"
-		"What is lost: all that was changed after the last entry, saved memory, what is "
-		"under way, and what\n"
-		"is known of nodes and devices. What runs anywhere runs on. A VM that is found "
-		"running is taken over\n"
-		"where it is; any other is started when each node above has joined and looked for "
-		"it, or its fence\n"
-		"device says that it is off, or you vouch for it (clusterctl vm accept "
-		"--not-running).\n"
-		"\n"
-		"Only do this if no majority of the voters can be brought back. Before: make sure "
-		"that clusterd is\n"
-		"stopped on all other nodes and starts on none of them, or that they are off. "
-		"After: on each that\n"
-		"comes back, move its cluster.db away before clusterd is started there.\n"
-		"\n"
-		"Nothing was changed. To do it:\n"
+		"A new cluster of the same name would continue from this state, with %s as its "
+		"only voter.\n\n"
+		"You would lose all changes after the last entry, saved VM memory, operations in "
+		"progress, and the\n"
+		"known state of nodes and devices. Running VMs keep running, and are taken over "
+		"where they are found.\n"
+		"Any other VM is started once each node above has joined and checked for it, or is "
+		"reported off by\n"
+		"its fence device, or once you confirm that the VM is off (clusterctl vm accept "
+		"--not-running).\n\n"
+		"Only do this if you cannot bring back a majority of the voters. First make sure "
+		"that all other\n"
+		"nodes are off, or that clusterd is stopped on them and will not start. "
+		"Afterwards, on each node\n"
+		"that comes back, move cluster.db away before clusterd starts.\n\n"
+		"Nothing was changed. To proceed, run:\n"
 		"  %s --yes %s\n",
 		node_name(state, forcing->node), command, cluster->name);
 }
@@ -340,8 +339,9 @@ int force_new_cluster_write(struct forcing *forcing, const char *who, char *ret_
 	if (!error) {
 		error = store_write_now(forcing->store, update.persists, update.persists_n);
 		if (error)
-			snprintf(ret_why, size, "The store could not be written, and is as it was: "
-				 "%s", strerror(-error));
+			snprintf(ret_why, size,
+				 "The store could not be written and is unchanged: %s",
+				 strerror(-error));
 	}
 	update_reset(&update);
 	return error;

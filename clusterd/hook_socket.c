@@ -83,7 +83,7 @@ static int judge_stranger(const struct core *core, bool marked, enum hook_barrie
 		return -ENOENT;
 	if (!core_in_step(core, reason, sizeof(reason))) {
 		snprintf(why, size,
-			 "This node is not in step with the cluster (%s), so it does not know "
+			 "This node is not in sync with the cluster (%s), so it does not know "
 			 "whether the guest may run here: see clusterctl status", reason);
 		return 0;
 	}
@@ -92,7 +92,7 @@ static int judge_stranger(const struct core *core, bool marked, enum hook_barrie
 	if (barrier == HOOK_PASSED)
 		return -ENOENT;
 	snprintf(why, size,
-		 "The cluster did not confirm in time that this node knows what holds now, so it "
+		 "The cluster did not confirm in time that this node is up to date, so the node "
 		 "does not know whether the guest may run here: try again, or see clusterctl "
 		 "status");
 	return 0;
@@ -111,8 +111,8 @@ static int hook_decide(const struct core *core, const json_t *request, enum hook
 
 	if (!verb || strcmp(verb, "may-run") != 0 || !uuid || !right_named(op, &right)) {
 		snprintf(why, size,
-			 "clusterd did not understand the question of the libvirt hook: "
-			 "are both of the same version?");
+			 "clusterd did not understand the request from the libvirt hook: check "
+			 "that both have the same version");
 		return -EINVAL;
 	}
 	if (!core && !marked)

@@ -55,7 +55,7 @@ static void loop_leave(struct loop *loop, const struct update *update)
 		loop_end(loop, LOOP_EXIT_CLEAN);
 		return;
 	case LEAVE_RESYNC:
-		log_error("leaving to join anew reason=\"%s\"", why);
+		log_error("leaving to rejoin reason=\"%s\"", why);
 		loop_end(loop, LOOP_EXIT_AGAIN);
 		return;
 	case LEAVE_DAMAGED:
@@ -79,7 +79,7 @@ static void loop_submit_writes(struct loop *loop, struct update *update)
 	update->persists = NULL;
 	update->persists_n = update->persists_cap = 0;
 	if (error) {
-		log_error("store full reason=\"the disk does not keep up\"");
+		log_error("store full reason=\"the disk cannot keep up\"");
 		loop_end(loop, LOOP_EXIT_STORE);
 	}
 }
@@ -113,8 +113,8 @@ static int open_secret(struct loop *loop, const struct ask *ask, char *why, size
 	error = secrets_open(seal, name, sealed->data, sealed->len, &clear->data, &clear->len);
 	if (error)
 		snprintf(why, size,
-			 "The secret of %s cannot be opened: %s was not the key it "
-			 "was sealed with: copy the key from another node of the cluster",
+			 "The secret of %s cannot be decrypted, because %s is not the key it was "
+			 "encrypted with: copy the key from another node of the cluster",
 			 name, loop->conf->secret_key);
 	return error;
 }
@@ -379,7 +379,7 @@ static void on_leave_time(void *context)
 	struct loop *loop = context;
 
 	runtime_timer_fired(&loop->leave_timer);
-	log_warning("leaving reason=\"no majority took note within %d ms\"", LEAVE_MS);
+	log_warning("leaving reason=\"not acknowledged by a majority within %d ms\"", LEAVE_MS);
 	loop_end(loop, LOOP_EXIT_CLEAN);
 }
 
@@ -505,13 +505,13 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 	if (!error)
 		error = hook_new(&loop->runtime, loop->conf->run_dir, &loop->hook);
 	if (error == -EADDRINUSE) {
-		snprintf(why, size, "Another clusterd serves in %s, with another state_dir than "
-			 "this one: stop it first, or give this one a run_dir of its own",
+		snprintf(why, size, "Another clusterd with a different state_dir is already using "
+			 "%s: stop it first, or give this one its own run_dir",
 			 loop->conf->run_dir);
 		return error;
 	}
 	if (error) {
-		snprintf(why, size, "The sockets in %s cannot be made: %s", loop->conf->run_dir,
+		snprintf(why, size, "The sockets in %s cannot be created: %s", loop->conf->run_dir,
 			 strerror(-error));
 		return error;
 	}

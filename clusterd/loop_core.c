@@ -44,8 +44,8 @@ static struct core *new_core(const struct loop *loop, uint32_t node)
 
 static void say_removed(void *context, const char *name)
 {
-	log_warning("store removed=%s/%s reason=\"of those that were set aside, the newest %d are "
-		    "kept\"", (const char *)context, name, (int)STORE_ASIDE_KEPT);
+	log_warning("store removed=%s/%s reason=\"only the newest %d damaged stores are kept\"",
+		    (const char *)context, name, (int)STORE_ASIDE_KEPT);
 }
 
 int loop_set_aside(const char *dir, char *why, size_t size)
@@ -58,8 +58,8 @@ int loop_set_aside(const char *dir, char *why, size_t size)
 			 strerror(-error));
 	if (error)
 		return error;
-	log_error("store damaged, kept as=%s: this node begins with an empty one and "
-		  "learns from the others; look at its disk", name);
+	log_error("store damaged, kept as=%s: this node starts with an empty store and gets the "
+		  "records from the other nodes; check its disk", name);
 	store_thin_out(dir, name, say_removed, (void *)dir);
 	return 0;
 }
@@ -83,15 +83,16 @@ static int load_core(struct loop *loop, uint32_t node, char *why, size_t size)
 	loop->core = new_core(loop, node);
 	error = store_load(loop->store, loop->core);
 	if (error == -EPROTO)
-		snprintf(why, size, "The store %s/cluster.db holds what a newer clusterd wrote, "
-			 "after the cluster's feature level was raised: install that version again",
+		snprintf(why, size, "The store %s/cluster.db contains data that a newer clusterd "
+			 "wrote after the cluster's feature level was raised: reinstall that "
+			 "version",
 			 loop->conf->state_dir);
 	else if (error != -EBADMSG)
 		snprintf(why, size, "The store cannot be read: %s", strerror(-error));
 	if (error != -EBADMSG)
 		return error;
-	log_error("store damaged reason=\"a checksum in %s/cluster.db is wrong, or what it holds "
-		  "does not fit together\"", loop->conf->state_dir);
+	log_error("store damaged reason=\"%s/cluster.db has a bad checksum or inconsistent "
+		  "contents\"", loop->conf->state_dir);
 	core_free(steal_ptr(loop->core));
 	store_close(steal_ptr(loop->store));
 	error = loop_set_aside(loop->conf->state_dir, why, size);
@@ -141,14 +142,15 @@ void loop_on_node_known(void *context, uint32_t node)
 	if (loop->node == node)
 		return;
 	if (loop->node != 0) {
-		log_error("fatal reason=\"Corosync calls this node %u, its store is of node %u: "
-			  "put nodeid back in corosync.conf, or move %s/cluster.db away to join "
-			  "as another node\"", node, loop->node, loop->conf->state_dir);
+		log_error("fatal reason=\"This node's Corosync id is %u, but its store belongs to "
+			  "node %u: restore the nodeid in corosync.conf, or move %s/cluster.db "
+			  "away to join as another node\"",
+			  node, loop->node, loop->conf->state_dir);
 		loop_end(loop, LOOP_EXIT_CONFIG);
 		return;
 	}
 	if (node < 1 || node > 64) {
-		log_error("fatal reason=\"Corosync's id of this node is %u: set nodeid in "
+		log_error("fatal reason=\"This node's Corosync id is %u: set nodeid in "
 			  "corosync.conf to a number from 1 to 64\"", node);
 		loop_end(loop, LOOP_EXIT_CONFIG);
 		return;

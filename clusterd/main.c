@@ -51,28 +51,26 @@ static const char usage[] =
 	"                 [--ring PROFILE] [--migration-network NETWORK]\n"
 	"       clusterd [-c FILE] --force-new-cluster [--yes NAME]\n"
 	"       clusterd [-c FILE] --restore FILE [--as NODE] [--yes NAME]\n"
-	"       clusterd [-c FILE] --restore FILE --bare --node … --ring PROFILE --yes NAME\n"
-	"\n"
-	"Runs the cluster daemon of this node in the foreground; or writes the first entry of\n"
-	"a new cluster on the node that it begins with; or, when a majority of the voters is\n"
-	"gone for good, makes this node the only voter, with what it has or with a backup.\n"
-	"\n"
-	"  -c, --config FILE  configuration instead of " CLUSTERD_CONF_DIR "/clusterd.conf\n"
-	"      --init         begin a new cluster here\n"
-	"      --name NAME    its name\n"
-	"      --node …       each of its nodes: Corosync's node id, name, address for moves;\n"
+	"       clusterd [-c FILE] --restore FILE --bare --node … --ring PROFILE --yes NAME\n\n"
+	"Runs this node's cluster daemon in the foreground. With --init, creates a new cluster\n"
+	"on its first node. If a majority of the voters is permanently lost, use\n"
+	"--force-new-cluster or --restore to make this node the only voter.\n\n"
+	"  -c, --config FILE  read FILE instead of " CLUSTERD_CONF_DIR "/clusterd.conf\n"
+	"      --init         create a new cluster on this node\n"
+	"      --name NAME    the name of the cluster\n"
+	"      --node …       once per node: Corosync node id, name, migration address;\n"
 	"                     options are domain=X (failure domain), learner (no vote),\n"
 	"                     witness (votes, runs no VMs), link=ADDRESS (for Corosync;\n"
-	"                     once or twice, else ADDRESS)\n"
-	"      --ring PROFILE clusterd keeps corosync.conf on all nodes; lan: Corosync waits\n"
-	"                     3 s for its token, fast: 1 s, or a time\n"
-	"      --migration-network NETWORK  the setting migration.network, like 10.9.0.0/24\n"
-	"      --force-new-cluster  go on alone with this node's store; clusterd is stopped\n"
-	"      --restore FILE       go on alone with a backup; this node has no store\n"
-	"      --as NODE            … as that node, not the one that the backup was made on\n"
-	"      --bare               … on a bare server; clusterctl cluster restore does that\n"
-	"      --yes NAME           do it, not only tell what would be; NAME: of the cluster\n"
-	"      --compatibility      say with which versions it can share a cluster\n"
+	"                     up to two, default: the migration address)\n"
+	"      --ring PROFILE let clusterd manage corosync.conf on all nodes; PROFILE is the\n"
+	"                     token timeout: lan (3 s), fast (1 s), or a duration\n"
+	"      --migration-network NETWORK  set migration.network, such as 10.9.0.0/24\n"
+	"      --force-new-cluster  continue alone from this node's store; stop clusterd first\n"
+	"      --restore FILE       continue alone from a backup; this node must have no store\n"
+	"      --as NODE            restore as NODE, not as the node that created the backup\n"
+	"      --bare               restore on a bare server (for clusterctl cluster restore)\n"
+	"      --yes NAME           confirm with the cluster's name; otherwise it is a dry run\n"
+	"      --compatibility      show which versions can share a cluster with this one\n"
 	"  -V, --version\n"
 	"  -h, --help\n";
 
@@ -172,21 +170,22 @@ static int parse_options(int argc, char **argv, struct options *options)
 		}
 	}
 	if (optind < argc)
-		return config_error("there is an argument too many: see clusterd --help");
+		return config_error("too many arguments: see clusterd --help");
 	if (options->bare && !is_whole_for_bare(options))
-		return config_error("--bare takes --restore, one --node with its links, --ring and "
-				    "--yes, and nothing else");
+		return config_error("--bare requires --restore, one --node with its links, --ring "
+				    "and --yes, and accepts nothing else");
 	if (!options->init && !options->bare &&
 	    (options->genesis.name || options->genesis.nodes_n || options->genesis.token_ms ||
 	     options->genesis.migration_network))
 		return config_error(
-			"--name, --node, --ring and --migration-network belong to --init");
+			"--name, --node, --ring and --migration-network require --init");
 	if (options->init + options->force + (options->restore != NULL) > 1)
-		return config_error("--init, --force-new-cluster and --restore exclude each other");
+		return config_error("--init, --force-new-cluster and --restore are mutually "
+				    "exclusive");
 	if (options->yes && !options->force && !options->restore)
-		return config_error("--yes belongs to --force-new-cluster or --restore");
+		return config_error("--yes requires --force-new-cluster or --restore");
 	if (options->as && !options->restore)
-		return config_error("--as belongs to --restore");
+		return config_error("--as requires --restore");
 	return -1;
 }
 
@@ -227,7 +226,7 @@ static int make_dir(const char *path, mode_t mode)
 			return 0;
 	} else if (errno == EEXIST)
 		return 0;
-	snprintf(why, sizeof(why), "%s cannot be made: %s", path, strerror(errno));
+	snprintf(why, sizeof(why), "%s cannot be created: %s", path, strerror(errno));
 	return config_error(why);
 }
 
@@ -245,7 +244,7 @@ static int lock_instance(const char *state_dir)
 		return 0;
 	taken = fd >= 0 && errno == EWOULDBLOCK;
 	if (taken)
-		snprintf(why, sizeof(why), "another clusterd runs with %s: stop it first",
+		snprintf(why, sizeof(why), "another clusterd is already using %s: stop it first",
 			 state_dir);
 	else
 		snprintf(why, sizeof(why), "%s cannot be locked: %s", path, strerror(errno));
@@ -284,10 +283,11 @@ static int make_key(const char *path)
 	int error = secrets_make_key(path);
 
 	if (error == 0)
-		printf("Made the key for secrets, %s: copy it to all nodes, mode 0400\n", path);
+		printf("Created the key for secrets, %s: copy it to all nodes, with mode 0400\n",
+		       path);
 	if (error == 0 || error == -EEXIST)
 		return 0;
-	snprintf(why, sizeof(why), "the key file %s cannot be made: %s", path, strerror(-error));
+	snprintf(why, sizeof(why), "the key file %s cannot be created: %s", path, strerror(-error));
 	return config_error(why);
 }
 
@@ -319,15 +319,15 @@ static int main_init(const struct conf *conf, const struct bootstrap *genesis)
 	store_close(store);
 	if (result)
 		return result;
-	printf("Cluster %s begins with %zu node%s; voters:", genesis->name, genesis->nodes_n,
+	printf("Cluster %s created with %zu node%s; voters:", genesis->name, genesis->nodes_n,
 	       genesis->nodes_n == 1 ? "" : "s");
 	for (size_t i = 0; i < voters_n; i++)
 		printf(" %u", voters[i]);
 	printf("\n");
 	if (bootstrap_is_of_two(genesis))
-		printf("Node %u votes alone for now, so the cluster stops whenever it does, until "
-		       "both nodes have a tested fence device (clusterctl fence add, fence test) "
-		       "or a third node votes\n", voters[0]);
+		printf("Node %u is the only voter for now, so the cluster stops whenever that node "
+		       "is down. To fix this, give both nodes a tested fence device (clusterctl "
+		       "fence add, fence test), or add a third voter\n", voters[0]);
 	return 0;
 }
 
@@ -358,7 +358,7 @@ static int ask_for_name(const struct forcing *forcing, const struct conf *conf,
 		force_new_cluster_tell_again(forcing, stdout);
 		return -1;
 	}
-	snprintf(why, sizeof(why), "this is cluster %s, and not %.100s: nothing was changed",
+	snprintf(why, sizeof(why), "this is cluster %s, not %.100s: nothing was changed",
 		 force_new_cluster_name(forcing), options->yes);
 	return config_error(why);
 }
@@ -373,8 +373,9 @@ static int write_forced(struct forcing *forcing, char *why, size_t size)
 
 static int end_forced(const char *name)
 {
-	printf("Cluster %s begins anew, with this node as its only voter. Start clusterd here; on "
-	       "each other node,\nmove its cluster.db away before clusterd is started there.\n",
+	printf("Cluster %s was recreated with this node as its only voter. Start clusterd here. On "
+	       "every other node,\n"
+	       "move cluster.db away before clusterd starts there.\n",
 	       name);
 	return 0;
 }
@@ -389,8 +390,9 @@ static int main_force(const struct conf *conf, const struct options *options)
 	/* Opening makes one where there is none. */
 	snprintf(why, sizeof(why), "%s/cluster.db", conf->state_dir);
 	if (access(why, F_OK) < 0) {
-		snprintf(why, sizeof(why), "there is no store in %s to go on with: choose another "
-			 "node, or a backup (--restore)", conf->state_dir);
+		snprintf(why, sizeof(why),
+			 "there is no store in %s to recover from: use another node, or a backup "
+			 "(--restore)", conf->state_dir);
 		return config_error(why);
 	}
 	result = open_store(conf, true, &store);

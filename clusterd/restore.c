@@ -77,7 +77,7 @@ static int copy_file(const char *path, const char *to_path, char *ret_why, size_
 		error = -EINVAL;
 	if (error)
 		snprintf(ret_why, size, "The backup %s cannot be read: %s", path,
-			 error == -EINVAL ? "it is no file" : strerror(-error));
+			 error == -EINVAL ? "it is not a regular file" : strerror(-error));
 	if (!error) {
 		to = open(to_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
 		error = to < 0 ? -errno : copy_bytes(from, to);
@@ -101,8 +101,8 @@ static int check_head(const char *file, const char *path, char *ret_why, size_t 
 	runtime_close_fd(&fd);
 	if (n == (ssize_t)sizeof(head) && memcmp(head, magic, sizeof(magic)) == 0)
 		return 0;
-	snprintf(ret_why, size, "%s is no backup of a cluster: make one with "
-			 "clusterctl cluster backup",
+	snprintf(ret_why, size,
+		 "%s is not a cluster backup: create one with clusterctl cluster backup",
 		 path);
 	return -EBADMSG;
 }
@@ -138,7 +138,7 @@ static int check_place(struct nodes *nodes, const struct restore_here *here, cha
 	const char *list = buf_str(&nodes->list);
 
 	if (nodes->as && !id) {
-		snprintf(ret_why, size, "There is no node '%s' in it; there are %s", nodes->as,
+		snprintf(ret_why, size, "It contains no node '%s'; its nodes are %s", nodes->as,
 			 list);
 		return -ENODATA;
 	}
@@ -146,20 +146,22 @@ static int check_place(struct nodes *nodes, const struct restore_here *here, cha
 	    (!here->node && (nodes->as || runtime_is_host(nodes->made_on, here->host))))
 		return 0;
 	if (!here->node)
-		snprintf(ret_why, size, "It was made on %s, and nothing tells that this is that "
-			 "node, as Corosync does not run: start Corosync, or say which node it is "
-			 "to be with --as NODE; there are %s", nodes->made_on, list);
+		snprintf(ret_why, size, "It was created on %s, and this node cannot be identified "
+			 "because Corosync is not running: start Corosync, or name this node with "
+			 "--as NODE; the backup's nodes are %s", nodes->made_on, list);
 	else if (!nodes->here[0])
-		snprintf(ret_why, size, "Corosync calls this node %" PRIu32 ", which is none of "
-			 "its nodes: restore it on one of them, or set the nodeid in "
-			 "corosync.conf; there are %s", here->node, list);
+		snprintf(ret_why, size, "This node's Corosync id is %" PRIu32 ", which is not in "
+			 "the backup: restore it on one of its nodes, or set the nodeid in "
+			 "corosync.conf; the backup's nodes are %s", here->node, list);
 	else if (nodes->as)
-		snprintf(ret_why, size, "Corosync calls this node %" PRIu32 ", and %s is %" PRIu32
-			 ": give --as %s, or restore it there; there are %s", here->node, nodes->as,
+		snprintf(ret_why, size, "This node's Corosync id is %" PRIu32 ", but %s has id "
+			 "%" PRIu32 ": use --as %s, or restore on the node that you named; the "
+			 "backup's nodes are %s", here->node, nodes->as,
 			 id, nodes->here, list);
 	else
-		snprintf(ret_why, size, "It was made on %s (%" PRIu32 "), and Corosync calls this "
-			 "node %" PRIu32 ": give --as %s, or restore it there; there are %s",
+		snprintf(ret_why, size, "It was created on %s (%" PRIu32 "), but this node's "
+			 "Corosync id is %" PRIu32 ": use --as %s, or restore on the original "
+			 "node; the backup's nodes are %s",
 			 nodes->made_on, id, here->node, nodes->here, list);
 	return -EXDEV;
 }
@@ -200,7 +202,8 @@ static int open_it(struct restore *restore, const char *path, const char *as,
 	error = store_open(restore->dir, &restore->store, why, sizeof(why));
 	if (error) {
 		snprintf(ret_why, size, "The backup %s cannot be restored%s: %s", path,
-			 error == -EBADMSG ? ", it is damaged or none of a cluster" : "", why);
+			 error == -EBADMSG ? ", because it is damaged or is not a cluster backup"
+					   : "", why);
 		return error;
 	}
 	error = restore_take_identity(restore, as, here, why, sizeof(why));
@@ -223,9 +226,10 @@ static int expect_none(const char *state_dir, char *ret_why, size_t size)
 	for (size_t i = 0; i < 2; i++) {
 		snprintf(path, sizeof(path), "%s/%s", state_dir, files[i]);
 		if (lstat(path, &st) == 0) {
-			snprintf(ret_why, size, "This node has a store, %s, and a backup does not "
-				 "take its place. If it is to go, move it away together with what "
-				 "begins with its name: " STORE_AWAY,
+			snprintf(ret_why, size,
+				 "This node already has a store, %s, and a restore does not "
+				 "overwrite it. To replace the store, first move all its files "
+				 "away: " STORE_AWAY,
 				 path, state_dir, state_dir, state_dir);
 			return -EEXIST;
 		}
@@ -251,7 +255,7 @@ int restore_load(const char *state_dir, const char *path, const char *as,
 	remove_dir(restore->dir);
 	if (mkdir(restore->dir, 0700) < 0) {
 		error = -errno;
-		snprintf(ret_why, size, "%s cannot be made: %s", restore->dir, strerror(errno));
+		snprintf(ret_why, size, "%s cannot be created: %s", restore->dir, strerror(errno));
 	} else {
 		error = open_it(restore, path, as, here, ret_why, size);
 	}

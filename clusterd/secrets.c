@@ -33,14 +33,14 @@ static int check_file(int fd, const char *path, char *ret_why, size_t size)
 		return -errno;
 	if (!S_ISREG(st.st_mode) || (st.st_uid != 0 && st.st_uid != geteuid()) ||
 	    (st.st_mode & 07777 & ~(mode_t)0200) != 0400) {
-		snprintf(ret_why, size, "The key file %s must belong to root with mode 0400, "
-			 "because whoever reads it can open all secrets: chown root %s; "
+		snprintf(ret_why, size, "The key file %s must be owned by root with mode 0400, "
+			 "because anyone who can read it can decrypt all secrets: chown root %s; "
 			 "chmod 0400 %s", path, path, path);
 		return -EPERM;
 	}
 	if (st.st_size != SEAL_KEY_SIZE) {
-		snprintf(ret_why, size, "The key file %s must have %d bytes: copy it from another "
-			 "node of the cluster", path, SEAL_KEY_SIZE);
+		snprintf(ret_why, size, "The key file %s must be %d bytes long: copy it from "
+			 "another node of the cluster", path, SEAL_KEY_SIZE);
 		return -EINVAL;
 	}
 	return 0;
@@ -89,7 +89,7 @@ int secrets_load(const char *path, struct secrets **ret, char *ret_why, size_t s
 	error = gnutls_aead_cipher_init(&seal->cipher, GNUTLS_CIPHER_AES_256_GCM, &datum);
 	explicit_bzero(key, sizeof(key));
 	if (error < 0) {
-		snprintf(ret_why, size, "AES-256-GCM is not to be had here: %s",
+		snprintf(ret_why, size, "AES-256-GCM is not available on this node: %s",
 			 gnutls_strerror(error));
 		free(seal);
 		return -ENOSYS;

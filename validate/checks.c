@@ -12,204 +12,214 @@ const struct check checks[] = {
 	{
 		.id = "system.answer",
 		.title = "every node answers",
-		.why = "What follows is about the nodes that did.",
-		.remedy = "Look at clusterctl node list, and at the journal of clusterd there.",
+		.why = "The checks below cover only the nodes that answered.",
+		.remedy = "Check clusterctl node list, and the clusterd journal on that node.",
 		.judge = judge_trouble, .finding = "answer", .level = CHECK_WARN,
 	},
 	{
 		.id = "system.clock",
 		.title = "the clocks agree",
-		.why = "Logs of several nodes can only be read together, and certificates be "
-		       "trusted, if their clocks are the same.",
-		.remedy = "Have chrony on all nodes ask the same servers.",
+		.why = "Comparing logs across nodes and verifying certificates both need "
+		       "synchronised clocks.",
+		.remedy = "Configure chrony with the same time servers on all nodes.",
 		.judge = judge_clock, .finding = "clock", .warn = 2000, .fail = 60000,
 	},
 	{
 		.id = "system.time-service",
-		.title = "a time service keeps each clock",
-		.why = "A clock that nobody keeps drifts by seconds a week.",
-		.remedy = "Install chrony, with rtcsync in its configuration, and see with chronyc "
-			  "tracking that it has a server.",
+		.title = "a time service synchronises each clock",
+		.why = "An unsynchronised clock drifts by seconds a week.",
+		.remedy = "Install chrony with rtcsync in its configuration, and run chronyc "
+			  "tracking to check that it has a server.",
 		.judge = judge_trouble, .finding = "time-service", .level = CHECK_WARN,
 	},
 	{
 		.id = "system.watchdog",
-		.title = "the watchdog is armed where nodes are to end their VMs themselves",
-		.why = "With fence.self the others count on a node that is cut off to be reset in "
-		       "time.",
-		.remedy = "See that clusterd-watchdog runs there and on all voters, and that these "
-			  "are up: of three, none is armed while one is missing "
-			  "(clusterctl-fence(8), SELF-FENCING).",
+		.title = "the watchdog is armed on nodes that use self-fencing",
+		.why = "With fence.self, the other nodes rely on the watchdog to reset an "
+		       "unreachable node in time.",
+		.remedy = "Make sure that clusterd-watchdog runs on that node and on all voters, "
+			  "and that the voters are up: with three voters, no watchdog is armed "
+			  "while one voter is missing (clusterctl-fence(8), SELF-FENCING).",
 		.judge = judge_trouble, .finding = "watchdog", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
 	{
 		.id = "system.watchdog-kind",
-		.title = "the watchdog is a device",
-		.why = "One that is a program of the kernel hangs when the kernel does.",
-		.remedy = "Load the driver of the machine's own watchdog, like iTCO_wdt or "
-			  "ipmi_watchdog, in place of softdog.",
+		.title = "the watchdog is a hardware device",
+		.why = "A software watchdog hangs when the kernel hangs.",
+		.remedy = "Load the driver for the machine's hardware watchdog, such as iTCO_wdt "
+			  "or ipmi_watchdog, instead of softdog.",
 		.judge = judge_trouble, .finding = "watchdog-kind", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "system.watchdog-reset",
-		.title = "the watchdogs have reset their nodes, when that was tried",
-		.why = "One that is armed may still reset nothing.",
-		.remedy = "See to its driver, or have softdog loaded in its place; boot that node, "
-			  "drain it, and clusterctl validate system --reset NODE.",
+		.title = "the watchdogs reset their nodes when tested",
+		.why = "An armed watchdog may still fail to reset its node.",
+		.remedy = "Fix the watchdog driver, or load softdog instead. Then reboot and drain "
+			  "the node, and run clusterctl validate system --reset NODE.",
 		.judge = judge_tried, .finding = "reset", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
 		.id = "system.swap",
 		.title = "no node is short of memory",
-		.why = "VMs whose memory is on a disk stand still for seconds, and so does their "
-		       "migration.",
-		.remedy = "Move VMs away from there, or add memory; then swapoff -a, swapon -a.",
+		.why = "VMs whose memory is swapped out stall for seconds, and so do their "
+		       "migrations.",
+		.remedy = "Move VMs off that node, or add memory; then run swapoff -a and swapon "
+			  "-a.",
 		.judge = judge_most, .finding = "swap", .unit = " MiB are swapped out",
 		.warn = 1024,
 	},
 	{
 		.id = "system.space",
-		.title = "there is room on the nodes' own disks",
+		.title = "the nodes' local disks have enough free space",
 		.why = "A node that cannot write its log leaves the cluster.",
-		.remedy = "Remove what is old there: journalctl --vacuum-size=500M, apt clean.",
+		.remedy = "Free up space on that node, for example with journalctl "
+			  "--vacuum-size=500M and apt clean.",
 		.judge = judge_least, .finding = "space", .unit = " MiB are left",
 		.warn = 512, .fail = 64,
 	},
 	{
 		.id = "system.write",
-		.title = "what a node writes is soon on its disk",
-		.why = "Each change waits until a majority has it on disk.",
-		.remedy = "Put /var/lib/clusterd on a disk that others do not keep busy, best a "
-			  "solid-state one.",
-		.judge = judge_most, .finding = "write", .unit = " ms a write",
+		.title = "writes to the nodes' local disks are fast",
+		.why = "Each change waits until a majority of the voters has written it to disk.",
+		.remedy = "Put /var/lib/clusterd on a disk with little other load, preferably an "
+			  "SSD.",
+		.judge = judge_most, .finding = "write", .unit = " ms per write",
 		.warn = 100, .fail = 2000,
 	},
 	{
 		.id = "system.memory-killer",
-		.title = "the kernel does not end clusterd when memory is short",
-		.why = "Without it nobody looks after the VMs, just when a node is in trouble.",
-		.remedy = "Start clusterd by its systemd unit, and keep the OOMScoreAdjust=-900 "
-			  "that it has.",
+		.title = "clusterd is protected from the OOM killer",
+		.why = "If clusterd is killed, the node's VMs are unmanaged just when the node is "
+		       "in trouble.",
+		.remedy = "Start clusterd through its systemd unit, and keep the unit's "
+			  "OOMScoreAdjust=-900.",
 		.judge = judge_trouble, .finding = "memory-killer", .level = CHECK_WARN,
 	},
 	{
 		.id = "system.units",
 		.title = "the cluster's services start at boot",
-		.why = "A node that boots takes part again only if they do.",
+		.why = "Otherwise a node does not rejoin the cluster after a reboot.",
 		.remedy = "systemctl enable corosync clusterd",
 		.judge = judge_trouble, .finding = "unit", .level = CHECK_WARN,
 	},
 	{
 		.id = "system.managers",
-		.title = "nobody else manages a cluster here",
+		.title = "no other cluster manager is running",
 		.why = "Two managers would fence the same nodes, and start the same VMs.",
 		.remedy = "systemctl disable --now pacemaker",
 		.judge = judge_trouble, .finding = "manager", .level = CHECK_FAIL,
 	},
 	{
 		.id = "system.autostart",
-		.title = "libvirt starts no VM of the cluster by itself",
-		.why = "It would do so at boot, wherever the VM runs by then.",
+		.title = "libvirt does not autostart any of the cluster's VMs",
+		.why = "libvirt would start the VM at boot, even if it is already running on "
+		       "another node.",
 		.remedy = "On that node: virsh autostart --disable NAME, and virsh undefine NAME.",
 		.judge = judge_autostart, .finding = "autostart", .level = CHECK_FAIL,
 	},
 	{
 		.id = "system.security",
 		.title = "guests are confined in the same way everywhere",
-		.why = "A VM may start on one node and be refused its disks on another.",
-		.remedy = "Have the same security module, SELinux or AppArmor, in the same mode.",
+		.why = "A VM may start on one node but be denied access to its disks on another.",
+		.remedy = "Use the same security module, SELinux or AppArmor, in the same mode on "
+			  "all nodes.",
 		.judge = judge_same, .finding = "security", .level = CHECK_WARN,
 	},
 
 	{
 		.id = "inventory.architecture",
-		.title = "the machines are of one architecture",
-		.why = "A guest runs on processors of its own architecture.",
-		.remedy = "Take the other machines out of this cluster.",
+		.title = "the nodes have the same architecture",
+		.why = "A guest needs CPUs of its own architecture.",
+		.remedy = "Remove the nodes with a different architecture from this cluster.",
 		.judge = judge_same, .finding = "architecture", .level = CHECK_FAIL,
 	},
 	{
 		.id = "inventory.kvm",
-		.title = "the processors run guests",
-		.why = "A VM of the type kvm starts only there.",
-		.remedy = "Switch on VT-x or AMD-V in the firmware, and load kvm_intel or kvm_amd.",
+		.title = "the CPUs support hardware virtualisation",
+		.why = "A VM of type kvm starts only on a node with KVM.",
+		.remedy = "Enable VT-x or AMD-V in the firmware, and load kvm_intel or kvm_amd.",
 		.judge = judge_kvm, .finding = "kvm", .of_hosts = true,
 	},
 	{
 		.id = "inventory.slat",
-		.title = "the processors translate guests' addresses (EPT, NPT)",
-		.why = "Without that each guest's use of memory costs several times as much.",
-		.remedy = "Switch it on in the firmware, and see that kvm_intel or kvm_amd has no "
-			  "ept=0 or npt=0.",
+		.title = "the CPUs support nested paging (EPT, NPT)",
+		.why = "Without nested paging, memory access in guests is several times as "
+		       "expensive.",
+		.remedy = "Enable it in the firmware, and make sure that kvm_intel or kvm_amd is "
+			  "not loaded with ept=0 or npt=0.",
 		.judge = judge_trouble, .finding = "slat", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "inventory.no-execute",
-		.title = "memory can be kept from being run (NX)",
-		.why = "Windows does not start without it, and all others are safer with it.",
-		.remedy = "Switch on Execute Disable, or No-Execute, in the firmware.",
+		.title = "no-execute memory protection (NX) is enabled",
+		.why = "Windows does not start without NX, and other guests are safer with it.",
+		.remedy = "Enable Execute Disable, or No-Execute, in the firmware.",
 		.judge = judge_trouble, .finding = "no-execute", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.microcode",
-		.title = "processors of one model have the same microcode",
-		.why = "It adds and removes features, which keeps VMs from moving, and it mends "
-		       "faults.",
-		.remedy = "Install intel-microcode or amd64-microcode of the same version, and "
-			  "boot the nodes one after the other.",
+		.title = "CPUs of the same model have the same microcode",
+		.why = "Microcode updates fix bugs. They also add and remove CPU features, which "
+		       "can prevent migration.",
+		.remedy = "Install the same version of intel-microcode or amd64-microcode, and "
+			  "reboot the nodes one at a time.",
 		.judge = judge_same, .finding = "microcode", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.firmware",
-		.title = "machines of one model have the same firmware",
+		.title = "machines of the same model have the same firmware",
 		.why = "Faults that only one node has are the hardest to find.",
-		.remedy = "Bring all of them to the newest firmware of their maker.",
+		.remedy = "Update all of them to the vendor's latest firmware.",
 		.judge = judge_same, .finding = "firmware", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.kernel",
 		.title = "the nodes run the same kernel",
 		.why = "Faults that only one node has are the hardest to find.",
-		.remedy = "Drain, upgrade and boot the others, one after the other.",
+		.remedy = "Drain, upgrade and reboot the outdated nodes, one at a time.",
 		.judge = judge_same, .finding = "kernel", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.clusterd",
 		.title = "the nodes run the same clusterd",
-		.why = "New abilities can only be used when all have them.",
-		.remedy = "Upgrade the others; see Upgrading in clusterd(8).",
+		.why = "New features can only be used when all nodes support them.",
+		.remedy = "Upgrade the outdated nodes; see Upgrading in clusterd(8).",
 		.judge = judge_same, .finding = "clusterd", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.corosync",
 		.title = "the nodes run the same Corosync",
-		.why = "Its versions are only made to work together while one replaces another.",
-		.remedy = "Upgrade the others.",
+		.why = "Different Corosync versions are only meant to work together during an "
+		       "upgrade.",
+		.remedy = "Upgrade the outdated nodes.",
 		.judge = judge_same, .finding = "corosync", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.libvirt",
 		.title = "the nodes run the same libvirt",
-		.why = "VMs move to a newer one, and not always back.",
-		.remedy = "Upgrade the others.",
+		.why = "VMs can migrate to a newer version, but not always back.",
+		.remedy = "Upgrade the outdated nodes.",
 		.judge = judge_same, .finding = "libvirt", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "inventory.libvirt-settings",
 		.title = "libvirt runs guests in the same way on all nodes",
-		.why = "A VM that moves is refused its disks there else, or not let in.",
+		.why = "Otherwise the destination may reject a migrating VM, or deny it access to "
+		       "its disks.",
 		.remedy = "Make these lines of /etc/libvirt/qemu.conf the same on all nodes "
-			  "(default: there is none), and restart libvirtd there: VMs run on.",
+			  "(default means that the line is absent), and restart libvirtd; VMs keep "
+			  "running.",
 		.judge = judge_same, .finding = "libvirt-setting", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.roles",
-		.title = "the groups of the roles have the same members on all nodes",
-		.why = "A user loses rights else when the page goes on at another node.",
+		.title = "the role groups have the same members on all nodes",
+		.why = "Otherwise a user loses permissions when the web page switches to another "
+		       "node.",
 		.remedy = "Give these groups the same members in /etc/group of all nodes.",
 		.judge = judge_same, .finding = "role", .level = CHECK_WARN,
 		.of_hosts = true,
@@ -217,63 +227,65 @@ const struct check checks[] = {
 	{
 		.id = "inventory.host-uuid",
 		.title = "libvirt can tell the nodes apart",
-		.why = "It moves no VM to a machine that it takes for its own: some makers give "
-		       "all of theirs one UUID.",
-		.remedy = "On each of these nodes, write host_uuid = \"…\" with what uuidgen says "
-			  "into /etc/libvirt/libvirtd.conf (virtqemud.conf where that runs), and "
-			  "restart it.",
+		.why = "libvirt refuses to migrate a VM between hosts with the same UUID, and some "
+		       "vendors give all their machines the same one.",
+		.remedy = "On each of these nodes, set host_uuid = \"…\" to the output of uuidgen "
+			  "in /etc/libvirt/libvirtd.conf (or virtqemud.conf if you use virtqemud), "
+			  "and restart that daemon.",
 		.judge = judge_distinct, .finding = "host-uuid", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.qemu",
 		.title = "the nodes run the same QEMU",
-		.why = "VMs move to a newer one, and not always back.",
-		.remedy = "Upgrade the others.",
+		.why = "VMs can migrate to a newer version, but not always back.",
+		.remedy = "Upgrade the outdated nodes.",
 		.judge = judge_same, .finding = "qemu", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "inventory.machines",
-		.title = "the nodes know the same machine types",
-		.why = "A VM can only go where its machine type is known.",
+		.title = "the nodes support the same machine types",
+		.why = "A VM can only run on nodes that support its machine type.",
 		.remedy = "Install the same QEMU on all nodes.",
 		.judge = judge_set, .finding = "machines", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "inventory.uefi",
 		.title = "all nodes, or none, have UEFI for guests",
-		.why = "A VM that boots by UEFI starts only there.",
-		.remedy = "Install ovmf on the others.",
+		.why = "A UEFI VM starts only on nodes that have UEFI firmware for guests.",
+		.remedy = "Install ovmf on the nodes that lack it.",
 		.judge = judge_same, .finding = "uefi", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "inventory.guest-firmware",
-		.title = "the nodes have the same files of UEFI for guests",
-		.why = "A VM can only start and go where the file is that it has booted by.",
+		.title = "the nodes have the same UEFI firmware files for guests",
+		.why = "A VM can only start on or migrate to nodes that have the firmware file it "
+		       "booted with.",
 		.remedy = "Install the same version of ovmf on all nodes.",
 		.judge = judge_set, .finding = "guest-firmware", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.vm-firmware",
-		.title = "the nodes have the firmware that VMs name which they may have to run",
-		.why = "A VM whose <loader> or <nvram template> is not there does not start.",
-		.remedy = "Install the package that it is of on that node, or copy the file.",
+		.title = "each node has the firmware files of the VMs that it may have to run",
+		.why = "A VM does not start if its <loader> or <nvram template> file is missing.",
+		.remedy = "Install the package that provides the file on that node, or copy the "
+			  "file.",
 		.judge = judge_trouble, .finding = "vm-firmware", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.adapters",
-		.title = "adapters of one kind have the same firmware",
-		.why = "Faults of networks and storage that only one node has are the hardest to "
-		       "find.",
-		.remedy = "Bring all of them to the newest firmware of their maker.",
+		.title = "adapters of the same kind have the same firmware",
+		.why = "Network and storage faults that only one node has are the hardest to find.",
+		.remedy = "Update all of them to the vendor's latest firmware.",
 		.judge = judge_same, .finding = "adapter", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.queues",
 		.title = "network cards and their queues",
-		.why = "With one queue, one processor handles all that a fast card brings.",
+		.why = "With a single queue, one CPU handles all the traffic of a fast network "
+		       "card.",
 		.remedy = "ethtool -L CARD combined N",
 		.judge = judge_same, .finding = "queues", .level = CHECK_PASS,
 		.unit = " queues",
@@ -281,8 +293,8 @@ const struct check checks[] = {
 	{
 		.id = "inventory.memory",
 		.title = "memory",
-		.why = "VMs of a large node may not fit on the others; clusterctl headroom says "
-		       "whether they do.",
+		.why = "The VMs of a large node may not fit on the other nodes; clusterctl "
+		       "headroom shows whether they do.",
 		.remedy = "",
 		.judge = judge_same, .finding = "memory", .level = CHECK_PASS, .unit = " MiB",
 		.of_hosts = true,
@@ -290,83 +302,85 @@ const struct check checks[] = {
 	{
 		.id = "inventory.huge-pages",
 		.title = "huge pages",
-		.why = "A VM whose memory is in huge pages starts only where these are.",
+		.why = "A VM that uses huge pages starts only on nodes that have them.",
 		.remedy = "",
 		.judge = judge_same, .finding = "huge-pages", .level = CHECK_PASS, .unit = " MiB",
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.numa",
-		.title = "parts of the memory that are near to some processors (NUMA)",
-		.why = "A VM that is larger than one of them is slower.",
+		.title = "NUMA nodes",
+		.why = "A VM that is larger than one NUMA node runs more slowly.",
 		.remedy = "",
 		.judge = judge_same, .finding = "numa", .level = CHECK_PASS, .of_hosts = true,
 	},
 	{
 		.id = "inventory.time-zone",
 		.title = "the nodes are in the same time zone",
-		.why = "Their logs are hard to read together else, and guests that have the local "
-		       "time in their clock get another one.",
+		.why = "Otherwise logs are hard to compare, and guests whose clock uses local time "
+		       "get a different time on another node.",
 		.remedy = "timedatectl set-timezone ZONE",
 		.judge = judge_same, .finding = "time-zone", .level = CHECK_WARN,
 	},
 
 	{
 		.id = "cpu.vendor",
-		.title = "the processors are of one vendor",
-		.why = "A VM that runs can only go on under the same vendor's processor.",
+		.title = "the CPUs are from the same vendor",
+		.why = "A running VM can only migrate between CPUs from the same vendor.",
 		.remedy = "Keep enough nodes of each vendor for the VMs that run there.",
 		.judge = judge_same, .finding = "cpu-vendor", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "cpu.addresses",
-		.title = "how much memory the processors can address",
-		.why = "VMs are given the least of all nodes, so that they can go to all; 40 bits "
-		       "are 1 TiB.",
+		.title = "how much memory the CPUs can address",
+		.why = "VMs get the smallest address width of all nodes, so that they can migrate "
+		       "to any node; 40 bits address 1 TiB.",
 		.remedy = "",
 		.judge = judge_same, .finding = "cpu-addresses", .level = CHECK_PASS,
 		.unit = " bits", .of_hosts = true,
 	},
 	{
 		.id = "cpu.baseline",
-		.title = "the processor that VMs are given",
-		.why = "It is the most that all nodes can give, so that VMs can go to all.",
+		.title = "the CPU model that VMs get",
+		.why = "This is the best model that all nodes support, so that VMs can migrate to "
+		       "any node.",
 		.remedy = "",
 		.judge = judge_same, .finding = "cpu-baseline", .level = CHECK_PASS,
 		.of_hosts = true,
 	},
 	{
 		.id = "cpu.left-out",
-		.title = "what the processors have and VMs are not given",
-		.why = "Not all nodes have it, or it keeps VMs from moving; with cpu=off a VM gets "
-		       "all that its node has, and moves only to nodes that have it, too.",
+		.title = "CPU features that VMs do not get",
+		.why = "These features are missing on some nodes, or prevent migration. With "
+		       "cpu=off a VM gets all features of its node, and can migrate only to nodes "
+		       "that have them too.",
 		.remedy = "",
 		.judge = judge_same, .finding = "cpu-left-out", .level = CHECK_PASS,
 		.of_hosts = true,
 	},
 	{
 		.id = "cpu.moves",
-		.title = "each VM that runs can go to another node",
-		.why = "It cannot leave its node before that is switched off.",
-		.remedy = "clusterctl why-not VM NODE says what is in the way.",
+		.title = "each running VM can migrate to another node",
+		.why = "Otherwise the VM cannot be moved away before its node is powered off.",
+		.remedy = "clusterctl why-not VM NODE shows what prevents the migration.",
 		.judge = judge_trouble, .finding = "stuck", .level = CHECK_WARN, .of_hosts = true,
 	},
 
 	{
 		.id = "fencing.answer",
-		.title = "the nodes' fence devices answer, asked from two other nodes",
-		.why = "VMs of a lost node start elsewhere only when somebody can prove that it is "
+		.title = "each node's fence devices respond to two other nodes",
+		.why = "The VMs of a lost node start elsewhere only after the node is proven to be "
 		       "off.",
-		.remedy = "clusterctl fence test DEVICE NODE says more; see that its address is "
-			  "reached from all nodes.",
+		.remedy = "Run clusterctl fence test DEVICE NODE for details, and make sure that "
+			  "all nodes can reach the device's address.",
 		.judge = judge_trouble, .finding = "fence", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
 		.id = "fencing.own",
-		.title = "the fence devices are those of their nodes, where these know their own",
-		.why = "If the node is lost, its device switches off another one, which is well, "
-		       "and nothing is proven.",
+		.title = "the fence devices match their nodes, as far as the nodes can detect",
+		.why = "Otherwise, when the node is lost, its device powers off a healthy machine "
+		       "and the lost node is not fenced.",
 		.remedy = "Give each node its own BMC or virtual machine: clusterctl fence set "
 			  "DEVICE ip=ADDRESS, or --node NODE=PLUG.",
 		.judge = judge_trouble, .finding = "fence-owner", .level = CHECK_FAIL,
@@ -374,17 +388,19 @@ const struct check checks[] = {
 	},
 	{
 		.id = "fencing.switched",
-		.title = "the fence devices have switched their nodes off, when that was tried",
-		.why = "One that answers may still switch nothing, or another machine.",
-		.remedy = "Mend the device, and add it anew if it switches another machine; then "
-			  "drain that node, and clusterctl validate fencing --switch NODE.",
+		.title = "the fence devices powered off their nodes when tested",
+		.why = "A device that responds may still fail to cut the power, or power off the "
+		       "wrong machine.",
+		.remedy = "Fix the device, and add it again if it controls the wrong machine. Then "
+			  "drain the node and run clusterctl validate fencing --switch NODE.",
 		.judge = judge_tried, .finding = "switched", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
 	{
 		.id = "fencing.proofs",
 		.title = "there are two ways to prove that a node is off",
-		.why = "A BMC dies with the power of its machine, and then it proves nothing.",
+		.why = "A BMC loses power together with its machine, and then cannot confirm that "
+		       "the machine is off.",
 		.remedy = "Give each node two of these: its BMC, a switched power strip "
 			  "(clusterctl fence add), and with three voters its own watchdog "
 			  "(fence.self=yes).",
@@ -395,33 +411,33 @@ const struct check checks[] = {
 		.id = "storage.volumes",
 		.title = "each node can use its volumes",
 		.why = "A VM starts only where its disks are.",
-		.remedy = "clusterctl volume show VOLUME says what is in the way.",
+		.remedy = "clusterctl volume show VOLUME shows the cause.",
 		.judge = judge_trouble, .finding = "volume", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.state",
-		.title = "nothing is the matter with a volume that is used",
-		.why = "What works with one fault may not work with a second.",
-		.remedy = "clusterctl volume show VOLUME says more.",
+		.title = "the volumes in use have no problems",
+		.why = "A volume that survives one fault may not survive a second.",
+		.remedy = "Run clusterctl volume show VOLUME for details.",
 		.judge = judge_trouble, .finding = "volume-state", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.space",
-		.title = "there is room on the volumes",
-		.why = "VMs stand still when they write to a full one.",
-		.remedy = "Remove what is not needed, move disks to another volume, or let it "
-			  "grow: clusterctl volume grow.",
+		.title = "the volumes have enough free space",
+		.why = "VMs are paused when they write to a full volume.",
+		.remedy = "Delete unneeded files, move disks to another volume, or grow the volume "
+			  "with clusterctl volume grow.",
 		.judge = judge_most, .finding = "volume-full", .unit = " % full",
 		.warn = 90, .fail = 100, .of_hosts = true,
 	},
 	{
 		.id = "storage.shared",
 		.title = "each node reads what the others write",
-		.why = "Where one path leads to other storage on each node, VMs lose their disks "
-		       "when they move.",
-		.remedy = "See with ls on two nodes whether the volume has the same files, and "
+		.why = "If the same path leads to different storage on each node, VMs lose their "
+		       "disks when they move.",
+		.remedy = "Run ls on two nodes to check that the volume has the same files, and "
 			  "mount the same storage on both.",
 		.judge = judge_trouble, .finding = "volume-heard", .level = CHECK_FAIL,
 		.of_hosts = true,
@@ -429,262 +445,271 @@ const struct check checks[] = {
 	{
 		.id = "storage.latency",
 		.title = "how long a small write takes",
-		.why = "Databases in VMs wait for each of them.",
+		.why = "Databases in VMs wait for every such write.",
 		.remedy = "",
 		.judge = judge_same, .finding = "volume-pace", .level = CHECK_PASS,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.slow",
-		.title = "99 of 100 writes are there in less than half a second",
-		.why = "VMs stand still that long, and their file systems may give up.",
-		.remedy = "See what keeps the array or the way to it busy; a backup, or a disk of "
-			  "the array that is failing, is the usual cause.",
-		.judge = judge_most, .finding = "volume-slow", .unit = " ms for 1 of 100 writes",
+		.title = "99 of 100 writes complete in less than half a second",
+		.why = "VMs stall during slow writes, and their file systems may time out.",
+		.remedy = "Find out what keeps the array or the storage network busy; the usual "
+			  "cause is a backup, or a failing disk in the array.",
+		.judge = judge_most, .finding = "volume-slow", .unit = " ms at the 99th percentile",
 		.warn = 500, .of_hosts = true,
 	},
 	{
 		.id = "storage.answer",
-		.title = "every node tells what disks it sees",
-		.why = "What follows is only about the disks of which somebody has told.",
-		.remedy = "See in the kernel's log of that node whether a disk or a path hangs; "
-			  "then run it again.",
+		.title = "every node reports which disks it sees",
+		.why = "The checks below cover only disks that a node reported.",
+		.remedy = "Check that node's kernel log for a hung disk or path, then run the "
+			  "validation again.",
 		.judge = judge_trouble, .finding = "storage-answer", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.luns",
-		.title = "each node sees the LUNs of its volumes, by the same WWID",
-		.why = "By another WWID it may be another LUN, and VMs would find other disks "
-		       "there.",
-		.remedy = "Have the array give the same LUN to all nodes; clusterctl volume "
-			  "devices shows what they see.",
+		.title = "each node sees the LUNs of its volumes under the same WWID",
+		.why = "A different WWID may mean a different LUN, on which VMs would find the "
+		       "wrong disks.",
+		.remedy = "Configure the array to present the same LUN to all nodes; clusterctl "
+			  "volume devices shows what they see.",
 		.judge = judge_trouble, .finding = "lun", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
 		.id = "storage.foreign",
-		.title = "nobody else has a hand in the volumes' LUNs",
-		.why = "A second cluster that writes there destroys what is on it.",
-		.remedy = "Find out whose machines the array gives this LUN to, and take it from "
-			  "them.",
+		.title = "nothing outside the cluster uses the volumes' LUNs",
+		.why = "A second cluster that writes to a LUN destroys the data on it.",
+		.remedy = "Find out which other machines the array presents this LUN to, and "
+			  "remove their access.",
 		.judge = judge_trouble, .finding = "lun-foreign", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.size",
-		.title = "a LUN is as large on all nodes",
-		.why = "A node that sees less of it cannot use the volume after it has grown.",
-		.remedy = "clusterctl volume grow VOLUME has all nodes ask for the size again.",
+		.title = "each LUN has the same size on all nodes",
+		.why = "A node that sees a smaller LUN cannot use the volume after it has grown.",
+		.remedy = "Run clusterctl volume grow VOLUME to make all nodes read the size "
+			  "again.",
 		.judge = judge_same, .finding = "lun-size", .unit = " MiB", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.paths",
 		.title = "every path to a volume works",
-		.why = "A path that is down is missed when the other one fails.",
-		.remedy = "See to the cable, the switch and the port of the array; lsscsi and "
-			  "multipath -ll show the paths.",
+		.why = "A path that is down cannot take over when the other one fails.",
+		.remedy = "Check the cable, the switch and the array port; lsscsi and multipath "
+			  "-ll show the paths.",
 		.judge = judge_trouble, .finding = "lun-lost", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.two-paths",
 		.title = "there are two paths to each volume",
-		.why = "With one, a switch that is restarted takes the disks from all VMs.",
-		.remedy = "Give the node a second way to the array, by another switch, and run "
-			  "multipathd; or by iSCSI let it go over a bond, whose cables end at two "
-			  "switches.",
+		.why = "With a single path, restarting a switch disconnects all VMs from their "
+		       "disks.",
+		.remedy = "Give the node a second path to the array through another switch, and "
+			  "run multipathd. With iSCSI you can instead use a bond that is connected "
+			  "to two switches.",
 		.judge = judge_least, .finding = "lun-paths", .unit = " path", .warn = 1,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.timers",
-		.title = "all nodes wait as long for a LUN",
-		.why = "When the array is away for a moment, VMs get errors on some nodes and not "
-		       "on others.",
-		.remedy = "Have the same udev rules and the same iscsid.conf on all nodes.",
+		.title = "all nodes have the same LUN timeouts",
+		.why = "Otherwise, when the array is briefly unavailable, VMs get errors on some "
+		       "nodes but not on others.",
+		.remedy = "Use the same udev rules and the same iscsid.conf on all nodes.",
 		.judge = judge_same, .finding = "lun-timers", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.cache",
-		.title = "all nodes know alike whether a LUN keeps writes in a cache",
-		.why = "A node that does not know of the cache never has it written out: what VMs "
-		       "hold to be safe is lost with the array's power.",
-		.remedy = "Look at /sys/block/DISK/queue/write_cache, and at udev rules that "
-			  "change it.",
+		.title = "all nodes agree on whether a LUN has a write cache",
+		.why = "A node that is unaware of the cache never flushes it, so data that VMs "
+		       "consider safe is lost if the array loses power.",
+		.remedy = "Check /sys/block/DISK/queue/write_cache, and any udev rules that change "
+			  "it.",
 		.judge = judge_same, .finding = "lun-cache", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.abort",
-		.title = "arrays can end what a lost node still writes",
+		.title = "the arrays can abort a lost node's pending writes",
 		.why = "Without PREEMPT AND ABORT the LUN is reset when a node is cut off, which "
-		       "interrupts all others for a moment.",
-		.remedy = "Ask the array's maker for newer firmware; of targets on Linux, LIO has "
-			  "it and tgt has not.",
+		       "briefly interrupts all other nodes.",
+		.remedy = "Ask the array's vendor for newer firmware. Among Linux targets, LIO "
+			  "supports this and tgt does not.",
 		.judge = judge_trouble, .finding = "lun-abort", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.reservations",
-		.title = "who was cut off can write no more, where --device has that tried out",
-		.why = "A VM of a lost node is started elsewhere because of that, and two would "
-		       "write to one disk.",
-		.remedy = "Make no volumes on this array before its maker has mended that: it is "
-			  "about persistent reservations of type 5 (SPC-3).",
+		.title = "a node that is cut off can no longer write (tested with --device)",
+		.why = "Failover relies on this; otherwise two instances of a VM could write to "
+		       "the same disk.",
+		.remedy = "Do not create volumes on this array until the vendor has fixed its type "
+			  "5 persistent reservations (SPC-3).",
 		.judge = judge_trouble, .finding = "pair", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
 		.id = "storage.owners",
-		.title = "each node can own a volume, where --move-owners has that tried out",
-		.why = "When the owner dies another one has to cut it off, and VMs wait for that.",
-		.remedy = "clusterctl volume show VOLUME says what is in the way, and the journal "
-			  "of clusterd on that node.",
+		.title = "each node can own a volume (tested with --move-owners)",
+		.why = "When the owner fails, another node has to cut it off, and VMs wait until "
+		       "it has.",
+		.remedy = "Look for the cause in clusterctl volume show VOLUME, and in the "
+			  "clusterd journal on that node.",
 		.judge = judge_trouble, .finding = "owner", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
 		.id = "storage.owners-late",
-		.title = "and all nodes write on meanwhile, each time in less than half a second",
-		.why = "VMs stand still as long as that.",
-		.remedy = "If storage.slow warns, too, the array or the way to it is busy at any "
-			  "time; else try it out again.",
+		.title = "writes take less than half a second while the owner changes",
+		.why = "VMs stall for as long as a write takes.",
+		.remedy = "If storage.slow also warns, the array or the storage network is "
+			  "generally busy; otherwise repeat the test.",
 		.judge = judge_most, .finding = "owner-late", .unit = " slow writes", .warn = 1,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.untried",
-		.title = "nothing that was to be tried out was left out",
+		.title = "no requested test was skipped",
 		.why = "What holds for two nodes, or for one volume, may not hold for the others.",
-		.remedy = "See to what is said there, and try it out again: of a LUN, the pairs "
-			  "after this one were left out, too.",
+		.remedy = "Fix the reported problem and repeat the test. For a LUN, the remaining "
+			  "pairs of nodes were skipped too.",
 		.judge = judge_trouble, .finding = "untried", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 
 	{
 		.id = "network.answer",
-		.title = "every node tells how it reaches the others",
-		.why = "What follows is only about the ways of which somebody has told.",
-		.remedy = "Run it again when that node is less busy, and see that it has the same "
-			  "version of clusterd as the others.",
+		.title = "every node reports its connections to the others",
+		.why = "The checks below cover only connections that a node reported.",
+		.remedy = "Run the validation again when that node is less busy, and make sure "
+			  "that it has the same clusterd version as the others.",
 		.judge = judge_trouble, .finding = "network-answer", .level = CHECK_WARN,
 	},
 	{
 		.id = "network.links",
-		.title = "every node is reached on every link",
-		.why = "A link that is down is missed when the other one fails.",
-		.remedy = "See to the cable, the switch and the addresses in corosync.conf; "
+		.title = "every node is reachable on every link",
+		.why = "A link that is down cannot take over when the other one fails.",
+		.remedy = "Check the cable, the switch and the addresses in corosync.conf; "
 			  "corosync-cfgtool -n shows the links.",
 		.judge = judge_trouble, .finding = "link", .level = CHECK_FAIL,
 	},
 	{
 		.id = "network.two-links",
-		.title = "the nodes have two links to each other, or one by two cards",
-		.why = "With one, a switch that is restarted cuts the cluster apart.",
-		.remedy = "Give each node a second address, by another switch: clusterctl node "
-			  "set NODE link=FIRST,SECOND; or in corosync.conf, if you write that "
+		.title = "the nodes have two links to each other, or one link over two NICs",
+		.why = "With a single link, restarting a switch splits the cluster.",
+		.remedy = "Give each node a second address on another switch: run clusterctl node "
+			  "set NODE link=FIRST,SECOND, or edit corosync.conf if you maintain it "
 			  "yourself.",
 		.judge = judge_least, .finding = "links", .unit = " link", .warn = 1,
 	},
 	{
 		.id = "network.latency",
-		.title = "messages are much faster than the token",
-		.why = "A node is lost when the token does not come round in time.",
-		.remedy = "See what keeps the network busy, or raise token in corosync.conf.",
+		.title = "network latency is far below the token timeout",
+		.why = "A node is lost when the Corosync token does not arrive in time.",
+		.remedy = "Find out what keeps the network busy, or raise token in corosync.conf.",
 		.judge = judge_latency, .finding = "latency", .warn = 10,
 	},
 	{
 		.id = "network.gaps",
-		.title = "no message is late by as much as half a token",
-		.why = "Two of them in a row, and a node that is well is lost.",
-		.remedy = "See what keeps the network or that node busy, or raise token in "
+		.title = "no message is delayed by half the token timeout or more",
+		.why = "After two such delays in a row, a healthy node counts as lost.",
+		.remedy = "Find out what keeps the network or that node busy, or raise token in "
 			  "corosync.conf.",
 		.judge = judge_gap, .finding = "gap", .warn = 2,
 	},
 	{
 		.id = "network.loss",
 		.title = "no packets are lost between the nodes",
-		.why = "Each is sent again, which costs VMs that move and volumes their speed, and "
-		       "at last the node its place in the cluster.",
-		.remedy = "Look at the errors of card and switch port (ip -s link), and change the "
-			  "cable.",
+		.why = "Lost packets must be resent, which slows down migrations and volumes, and "
+		       "can make the node drop out of the cluster.",
+		.remedy = "Check the error counters of the network card (ip -s link) and the "
+			  "switch port, and replace the cable.",
 		.judge = judge_loss, .finding = "loss", .unit = " of 1000 packets are lost",
 		.warn = 15, .fail = 100,
 	},
 	{
 		.id = "network.pings",
-		.title = "pings pass between the nodes, 100 a second",
-		.why = "Without them nobody can tell how much is lost on the way.",
-		.remedy = "Have no firewall limit pings between the nodes; where none does, look "
-			  "at the errors of card and switch port (ip -s link), and at what fills "
-			  "the network.",
-		.judge = judge_loss, .finding = "pings", .unit = " of 1000 do not come back",
+		.title = "the nodes can ping each other 100 times a second",
+		.why = "Without pings, packet loss cannot be measured.",
+		.remedy = "Make sure that no firewall limits pings between the nodes. If none "
+			  "does, check the error counters of the network card (ip -s link) and the "
+			  "switch port, and the network load.",
+		.judge = judge_loss, .finding = "pings", .unit = " of 1000 pings get no reply",
 		.warn = 1,
 	},
 	{
 		.id = "network.mtu",
-		.title = "packets of one size pass on all ways of a link",
-		.why = "Large ones are lost on the way else, and what works in tests hangs under "
-		       "load.",
-		.remedy = "Give all cards and switch ports of that link the same MTU.",
+		.title = "each link has the same MTU between all nodes",
+		.why = "Otherwise large packets are dropped, and connections that work in tests "
+		       "hang under load.",
+		.remedy = "Give all network cards and switch ports of that link the same MTU.",
 		.judge = judge_mtu, .finding = "mtu", .level = CHECK_FAIL,
 	},
 	{
 		.id = "network.bridges",
 		.title = "the nodes have the same bridges",
-		.why = "A VM with a card on a bridge can only go where that is.",
-		.remedy = "Make those that are missing, or bind the VMs with owners.",
+		.why = "A VM that is connected to a bridge can only run on nodes that have that "
+		       "bridge.",
+		.remedy = "Create the missing bridges, or restrict the VMs to suitable nodes with "
+			  "the owners setting.",
 		.judge = judge_set, .finding = "bridges", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "network.networks",
-		.title = "the nodes have the same networks of libvirt",
-		.why = "A VM with a card on such a network can only go where that is active.",
-		.remedy = "virsh net-define, net-start and net-autostart it on the others.",
+		.title = "the nodes have the same libvirt networks",
+		.why = "A VM that is connected to a libvirt network can only run on nodes where "
+		       "that network is active.",
+		.remedy = "Run virsh net-define, net-start and net-autostart on the nodes that "
+			  "lack the network.",
 		.judge = judge_set, .finding = "networks", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "network.bridge-ways",
-		.title = "bridges of one name have the same MTU and VLAN",
-		.why = "A VM that moves is in another network else, or its large packets are lost.",
-		.remedy = "Make the bridge there as it is on the other nodes: bridge link and "
-			  "ip -d link show how that is.",
+		.title = "bridges with the same name have the same MTU and VLAN",
+		.why = "Otherwise a migrated VM ends up in a different network, or its large "
+		       "packets are dropped.",
+		.remedy = "Configure the bridge as on the other nodes; bridge link and ip -d link "
+			  "show the configuration.",
 		.judge = judge_same, .finding = "bridge", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
 		.id = "network.ports",
-		.title = "no firewall is between the nodes",
-		.why = "VMs cannot leave a node, or not go there, when they have to.",
-		.remedy = "Let these ports pass from node to node (validate.md has a list of all); "
-			  "where one is refused, see that libvirt listens there: by "
-			  "libvirtd-tls.socket, with virtqemud by virtproxyd-tls.socket, with "
-			  "qemu+ssh by sshd.",
+		.title = "the required ports are open between the nodes",
+		.why = "Otherwise VMs cannot migrate from or to a node when they have to.",
+		.remedy = "Open these ports between the nodes (validate.md lists all ports). If a "
+			  "connection is refused, make sure that libvirt listens on that node: "
+			  "through libvirtd-tls.socket, virtproxyd-tls.socket (with virtqemud), or "
+			  "sshd (with qemu+ssh).",
 		.judge = judge_ports, .finding = "port", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
 		.id = "network.speed",
-		.title = "memory of VMs goes from node to node at 100 MB/s or more",
-		.why = "A VM with 32 GiB takes more than five minutes to leave its node else.",
-		.remedy = "Look at the speed of cards and switch ports (ethtool CARD), or set "
-			  "migration.network to a faster network; if nothing was measured, let "
-			  "TCP 16523 pass from node to node.",
+		.title = "the migration network transfers 100 MB/s or more",
+		.why = "Otherwise a VM with 32 GiB of memory takes more than five minutes to "
+		       "migrate.",
+		.remedy = "Check the speed of the network cards (ethtool CARD) and switch ports, "
+			  "or set migration.network to a faster network. If nothing was measured, "
+			  "open TCP port 16523 between the nodes.",
 		.judge = judge_speed, .finding = "speed", .warn = 95,
 		.of_hosts = true,
 	},
 	{
 		.id = "network.names",
-		.title = "the nodes' names lead to them",
-		.why = "Who works on a node by its name works on another machine else.",
-		.remedy = "Correct /etc/hosts there, or the name service.",
+		.title = "the nodes' names resolve to their addresses",
+		.why = "Otherwise anyone who connects to a node by name reaches the wrong machine.",
+		.remedy = "Correct /etc/hosts on that node, or the DNS records.",
 		.judge = judge_names, .finding = "name", .level = CHECK_WARN,
 	},
 	{
 		.id = "network.twins",
-		.title = "no other machine has an address of a node",
-		.why = "What is sent to the node arrives now here, now there.",
-		.remedy = "Find the machine by its hardware address, in the table of the switch, "
-			  "and give it another one.",
+		.title = "no other machine uses a node's IP address",
+		.why = "Otherwise some of the node's traffic goes to the other machine.",
+		.remedy = "Find the machine by its MAC address in the switch's table, and give it "
+			  "a different IP address.",
 		.judge = judge_trouble, .finding = "twin", .level = CHECK_FAIL,
 	},
 };

@@ -12,13 +12,13 @@ const struct port ports[PORTS_N] = {
 			   "between nodes that run VMs: network.ports" },
 	[PORT_MEMORY] = { "TCP", 49152, 49215, "memory and disks of VMs that move",
 			  "between nodes that run VMs: network.ports" },
-	[PORT_LOCKS] = { "TCP", 21064, 21064, "locks of GFS2 (DLM)",
-			 "with volumes of the kind gfs2: network.ports" },
+	[PORT_LOCKS] = { "TCP", 21064, 21064, "GFS2 locks (DLM)",
+			 "with gfs2 volumes: network.ports" },
 	[PORT_JOIN] = { "TCP", 16515, 16522, "clusterctl join", "while a machine joins" },
 	[PORT_SPEED] = { "TCP", 16523, 16523, "clusterctl validate --speed",
 			 "while it measures: network.speed" },
-	[PORT_SCREEN] = { "TCP", 16525, 16525, "screens of guests",
-			  "between nodes, while somebody looks at one" },
+	[PORT_SCREEN] = { "TCP", 16525, 16525, "guest screens",
+			  "between nodes, while a screen is being viewed" },
 	[PORT_SOAK] = { "TCP", 16527, 16527, "clusterctl validate guests", "while it runs" },
 };
 

@@ -24,37 +24,38 @@ struct turn {
 };
 
 static const struct turn turns[] = {
-	{ "tidy", A, DONE, "cannot take away what an earlier test has left" },
-	{ "look", BOTH, DONE, "still sees what an earlier test has left" },
+	{ "tidy", A, DONE, "cannot remove the leftovers of an earlier test" },
+	{ "look", BOTH, DONE, "still sees the leftovers of an earlier test" },
 
 	{ "join", BOTH, DONE, "cannot register" },
-	{ "hold", A, DONE, "cannot reserve it" },
-	{ "write", BOTH, DONE, "is registered and may not write" },
+	{ "hold", A, DONE, "cannot reserve the LUN" },
+	{ "write", BOTH, DONE, "is registered but cannot write" },
 
-	{ "leave", B, DONE, "cannot take its registration back" },
-	{ "write", B, REFUSED, "may write without being registered" },
+	{ "leave", B, DONE, "cannot unregister" },
+	{ "write", B, REFUSED, "can write without being registered" },
 	{ "join", B, DONE, "cannot register again" },
-	{ "write", B, DONE, "has registered again and may not write" },
+	{ "write", B, DONE, "has registered again but cannot write" },
 
-	{ "cut", A, DONE, "cannot cut the other one off" },
-	{ "write", B, REFUSED, "was cut off and may still write" },
-	{ "cut", B, REFUSED, "was cut off and may still cut off others" },
-	{ "write", A, DONE, "has cut the other one off and may not write any more" },
+	{ "cut", A, DONE, "cannot cut off the other node" },
+	{ "write", B, REFUSED, "was cut off but can still write" },
+	{ "cut", B, REFUSED, "was cut off but can still cut off other nodes" },
+	{ "write", A, DONE, "can no longer write after cutting off the other node" },
 
 	/* The holder of the reservation is cut off like any other node. */
 	{ "join", B, DONE, "cannot register after it was cut off" },
-	{ "cut", B, DONE, "cannot cut off who holds the reservation" },
-	{ "write", A, REFUSED, "held the reservation, was cut off and may still write" },
-	{ "write", B, DONE, "has cut off who held the reservation and may not write any more" },
+	{ "cut", B, DONE, "cannot cut off the reservation holder" },
+	{ "write", A, REFUSED, "held the reservation and was cut off, but can still write" },
+	{ "write", B, DONE, "can no longer write after cutting off the reservation holder" },
 
 	{ "join", A, DONE, "cannot register after it was cut off" },
-	{ "cut", BOTH, ONE, "and the other one have cut each other off at the same moment, and not "
-			    "just one is left" },
-	{ "write", BOTH, THAT_ONE, "may write or not against what came of cutting each other off" },
+	{ "cut", BOTH, ONE, "and the other node tried to cut each other off at the same time, and "
+	  "both or neither succeeded" },
+	{ "write", BOTH, THAT_ONE,
+	  "has the wrong write access after both nodes tried to cut each other off" },
 
-	{ "tidy", A, DONE, "cannot take all registrations away" },
+	{ "tidy", A, DONE, "cannot clear all registrations" },
 	{ "look", B, DONE, "still sees registrations" },
-	{ "write", B, DONE, "may not write, though nobody is registered any more" },
+	{ "write", B, DONE, "cannot write, although all registrations were cleared" },
 };
 
 enum reservation_result reservation_script_result_named(const char *word)
@@ -113,10 +114,11 @@ static void test_blame(const struct reservation_script *script, const struct tur
 
 	end->result = answer_is_conclusive(answer) ? SCRIPT_FAILED : answer->result;
 	if (answer->result == SCRIPT_SILENT)
-		snprintf(end->why, sizeof(end->why), "%s gave no answer in time (%s)%s%s", name,
+		snprintf(end->why, sizeof(end->why), "%s did not answer in time (%s)%s%s", name,
 			 turn->what, *answer->why ? ": " : "", answer->why);
 	else if (answer->result == SCRIPT_UNKNOWN)
-		snprintf(end->why, sizeof(end->why), "%s: %s, which says nothing of the array",
+		snprintf(end->why, sizeof(end->why),
+			 "%s: %s, so the test of the array is inconclusive",
 			 name, answer->why);
 	else if (answer->result == SCRIPT_UNFIT)
 		snprintf(end->why, sizeof(end->why), "%s: %s", name, answer->why);
@@ -185,11 +187,12 @@ static void keep_out(const struct reservation_script *script, unsigned lost,
 		is_done = now[i].result == SCRIPT_DONE;
 	}
 	if (is_done)
-		add_why(end, script->names[i], " keeps its write out by a reservation, which "
-					       "the next test takes away");
+		add_why(end, script->names[i],
+			" blocks the pending write with a reservation, which the next test "
+			"removes");
 	else
-		add_why(end, "", "its write may still be carried out: boot it before anybody uses "
-				 "this LUN");
+		add_why(end, "", "the node's pending write may still complete: reboot the node "
+			"before this LUN is used");
 }
 
 void reservation_script_run(const struct reservation_script *script,

@@ -210,7 +210,7 @@ void judge_tried(const struct check *check, const struct cluster_facts *site,
 			       *at.finding->of ? " " : "", at.finding->value);
 	append_node_names(&names, site, others);
 	if (others)
-		verdict_append(verdict, "never tried: %s", buf_str(&names));
+		verdict_append(verdict, "never tested: %s", buf_str(&names));
 }
 
 /* ---------------------------------------------------------------- of nodes beside each other */
@@ -354,7 +354,7 @@ void judge_set(const struct check *check, const struct cluster_facts *site,
 			continue;
 		verdict_blame(verdict, check->level, i);
 		if (n > WORDS_SHOWN)
-			verdict_append(verdict, "%s lacks %zu that others have",
+			verdict_append(verdict, "%s lacks %zu that other nodes have",
 				       site->nodes[i].name, n);
 		else
 			verdict_append(verdict, "%s lacks %s", site->nodes[i].name,
@@ -526,7 +526,8 @@ static void say_measure(const struct check *check, uint64_t number, uint64_t tok
 	if (measure == MEASURE_NUMBER)
 		buf_printf(&verdict->detail, "%" PRIu64 "%s", number, unit_of(check));
 	else
-		buf_printf(&verdict->detail, "%" PRIu64 " ms, with a token of %" PRIu64 " ms",
+		buf_printf(&verdict->detail,
+			   "%" PRIu64 " ms, with a token timeout of %" PRIu64 " ms",
 			   number / 1000, token_ms);
 }
 

@@ -27,7 +27,8 @@ static int check_program(const char *program, char **ret, struct buf *why)
 	struct stat st;
 
 	if (!real || stat(real, &st) < 0 || !S_ISREG(st.st_mode) || access(real, X_OK) < 0)
-		return backup_fail(why, -ENOENT, "%s is no program on this node", program);
+		return backup_fail(why, -ENOENT,
+				   "%s is not an executable program on this node", program);
 	while (strcmp(path, "/") != 0) {
 		char *above = file_path_above(path);
 		bool is_safe =
@@ -36,8 +37,8 @@ static int check_program(const char *program, char **ret, struct buf *why)
 
 		if (!is_safe)
 			backup_fail(why, -EPERM,
-				    "%s was not run: %s must belong to root, and nobody "
-				    "else may write it",
+				    "%s was not run: %s must be owned by root and writable only by "
+				    "root",
 				    program, path);
 		free(path);
 		path = above;
@@ -143,8 +144,8 @@ void backup_work_after(struct backup_work *work)
 	if (status == 0)
 		backup_work_succeed(work, point);
 	else if (WIFEXITED(status))
-		backup_work_remark(work, "%s has failed with status %d", program,
+		backup_work_remark(work, "%s failed with exit status %d", program,
 				   WEXITSTATUS(status));
 	else
-		backup_work_remark(work, "%s was ended by signal %d", program, WTERMSIG(status));
+		backup_work_remark(work, "%s was killed by signal %d", program, WTERMSIG(status));
 }

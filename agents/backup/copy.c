@@ -80,12 +80,12 @@ static int copy_tpm(struct drafting *drafting, const xmlNode *domain)
 	if (r == 0)
 		return put_file(drafting, BACKUP_TPM, &state);
 	if (r != -ENODATA)
-		return backup_fail(&drafting->why, r, "the TPM's state in %s cannot be read: %s",
+		return backup_fail(&drafting->why, r, "the TPM state in %s cannot be read: %s",
 				   directory, r == -EBADMSG ? "it is damaged" : strerror(-r));
 	if (backend)
 		backup_work_remark(drafting->work,
-				   "the TPM's state has no copy on a volume, and is not in the "
-				   "backup: keep the guest's recovery keys elsewhere");
+				   "the TPM state is not in the backup, because no volume has a "
+				   "copy of it: keep the guest's recovery keys elsewhere");
 	return 0;
 }
 
@@ -105,8 +105,8 @@ static int copy_variables(struct drafting *drafting)
 	if (own && access(own, F_OK) < 0 && errno == ENOENT) {
 		if (order->snapshot->generation)
 			backup_work_remark(drafting->work,
-					   "the variables of UEFI are not in the backup, because "
-					   "the copying node has no %s", own);
+					   "the UEFI variables are not in the backup, because %s "
+					   "does not exist on the node that ran the backup", own);
 		return 0;
 	}
 	r = get_file(drafting, path, &variables);
@@ -127,7 +127,8 @@ static int copy_seed(struct drafting *drafting)
 			backup_work_remark(drafting->work, "the cloud-init seed %s is not in the "
 					   "backup: %s", order->disks[i]->source,
 					   *order->seed ? strerror(-r)
-							: "it is on no volume of the copying node");
+							: "it is not on a volume of the node that "
+							  "ran the backup");
 	return 0;
 }
 
@@ -145,7 +146,7 @@ static int copy_small_files(struct drafting *drafting)
 		return r;
 	buf_append_str(&xml, order->xml);
 	if (dom_read(buf_str(&xml), xml.len, SMALL_FILE_MAX, &doc, &flaw) < 0)
-		return backup_fail(&drafting->why, -EBADMSG, "%s is no definition of a VM",
+		return backup_fail(&drafting->why, -EBADMSG, "%s is not a valid VM definition",
 				   snapshot->definition);
 	domain = xmlDocGetRootElement(doc);
 	for (xmlNode *at = dom_child(dom_child(domain, "devices"), "graphics"); at;
@@ -179,8 +180,9 @@ static const struct backup_disk *find_parent(struct drafting *drafting,
 	if (backup_chain_read(last, disk->target, &chain, &flaw) == 0 &&
 	    backup_disk_seems_good(last, disk->target))
 		return chain.n < BACKUP_CHAIN_MAX ? before : NULL;
-	backup_work_remark(drafting->work, "disk %s was copied whole, because it is damaged in %s "
-			   "or in a point that this needs", disk->target, last->name);
+	backup_work_remark(drafting->work,
+			   "disk %s was copied in full, because it is damaged in restore point %s "
+			   "or in one that it depends on", disk->target, last->name);
 	return NULL;
 }
 
@@ -250,8 +252,9 @@ static void point_out_overlay(struct backup_work *work, const Wire__SnapshotLaye
 	_cleanup_(freep) char *newer = overlay_find(layer->below);
 
 	if (newer)
-		backup_work_remark(work, "%s is built on disk %s and is newer, but is not in the "
-				   "backup, because the VM's definition lacks it", newer,
+		backup_work_remark(work,
+				   "%s is a newer overlay of disk %s, but was not backed up, "
+				   "because it is not in the VM's definition", newer,
 				   layer->target);
 }
 
@@ -315,7 +318,8 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 	if (r == 0)
 		r = frozen_disk_open(&plan->frozen, &source, &drafting->why);
 	if (r == 0 && source->size != disk->size)
-		r = backup_fail(&drafting->why, -ESTALE, "%s has changed its size", disk->source);
+		r = backup_fail(&drafting->why, -ESTALE,
+				"the size of %s has changed", disk->source);
 	if (r == 0)
 		r = backup_copy_run(&(struct backup_copy){ source, path, backing, plan->changed,
 							   order->rate, &progress,
@@ -403,8 +407,8 @@ static void point_out_loss(struct backup_work *work, const struct backup_catalog
 	if (!slash || backup_catalogue_find(catalogue, slash + 1) ||
 	    (newest && newest->at_ms >= last->at_ms))
 		return;
-	backup_work_remark(work, "%s %s no longer in %s: check who has deleted %s, unless the VM "
-			   "had another store then", slash + 1,
+	backup_work_remark(work, "%s %s no longer in %s: find out who deleted %s, unless the VM "
+			   "used a different backup store at the time", slash + 1,
 			   catalogue->n ? "is" : "and all earlier restore points are",
 			   work->order->path, catalogue->n ? "it" : "them");
 }
@@ -467,7 +471,7 @@ void backup_work_copy(struct backup_work *work)
 	int r;
 
 	if (!order_is_valid(work)) {
-		backup_work_remark(work, "the order lacks a valid VM, job or snapshot");
+		backup_work_remark(work, "the request lacks a valid VM, job or snapshot");
 	} else if ((r = write_draft(&drafting)) == 0) {
 		backup_work_succeed(work, draft);
 	} else {

@@ -61,7 +61,8 @@ static int find_last_format(struct frozen_disk *disk, struct buf *why)
 	struct backup_qcow2 header;
 
 	if (!real || backup_qcow2_read(real, &header) < 0 || !*header.backing_format)
-		return backup_fail(why, -EBADMSG, "%s does not tell the format of %s below it",
+		return backup_fail(why, -EBADMSG,
+				   "%s does not specify the format of its backing file %s",
 				   above, disk->layers[disk->n - 1].path);
 	memcpy(disk->last_format, header.backing_format, sizeof(disk->last_format));
 	disk->layers[disk->n - 1].format = disk->last_format;
@@ -218,7 +219,7 @@ int frozen_disk_check(const struct frozen_disk *disk, struct buf *why)
 		    now.st_mtim.tv_nsec != then->st_mtim.tv_nsec)
 			return backup_fail(
 				why, -ESTALE,
-				"%s was written while it was copied, so the copy is void",
+				"%s was modified while it was being copied, so the copy is invalid",
 				disk->layers[i].path);
 	}
 	return 0;

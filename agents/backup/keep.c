@@ -44,7 +44,7 @@ static void choose(struct backup_work *work, const struct backup_catalogue *cata
 	size_t first = 0;
 
 	for (; first < catalogue->n && points[first]->flaw; first++) {
-		backup_work_remark(work, "%s stays until somebody removes it: %s",
+		backup_work_remark(work, "%s is kept until an administrator removes it: %s",
 				   points[first]->name, points[first]->flaw);
 		candidates[first].is_kept = true;
 	}
@@ -109,7 +109,7 @@ static void finish_removals(struct backup_work *work, const char *vm_path, json_
 
 	backup_catalogue_read(vm_path, &before, &ignored);
 	if (backup_remove_finish(vm_path, &work->alive, &why) < 0)
-		backup_work_remark(work, "an interrupted removal was given up: %s", buf_str(&why));
+		backup_work_remark(work, "an interrupted removal was abandoned: %s", buf_str(&why));
 	for (size_t i = 0; i < before.n; i++)
 		if (backup_point_is_gone(before.points[i]->path))
 			removals_add(removals, before.points[i]);
@@ -139,7 +139,7 @@ static void apply_retention(struct backup_work *work, const char *vm_path)
 	int r = retention_parse(keep, &retention);
 
 	if (r < 0)
-		backup_fail(&why, r, "'%s' does not say how many are kept", keep);
+		backup_fail(&why, r, "'%s' is not a valid retention policy", keep);
 	if (r == 0)
 		r = backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, &why);
 	if (r == 0)
@@ -150,7 +150,8 @@ static void apply_retention(struct backup_work *work, const char *vm_path)
 		backup_work_remark(work, "no older backup was removed: %s", buf_str(&why));
 	else if (!work->order->frequent)
 		backup_work_remark(work,
-				   "older backups stay until the next one, because one is in use");
+				   "older backups are kept until the next backup, because one of "
+				   "them is in use");
 }
 
 /* Nothing else may ever read the images that each new point is built on. False: it is unknown. */
@@ -167,11 +168,11 @@ static bool check_old_images(struct backup_work *work, const char *path)
 		work->board->damaged = true;
 		work->board->succeeded = false;
 		backup_work_remark(work,
-				   "it cannot be restored, because %s: the next one copies that "
-				   "disk whole",
+				   "this backup cannot be restored, because %s: the next backup "
+				   "will copy that disk in full",
 				   buf_str(&why));
 	} else if (r < 0 && r != -EBUSY) {
-		backup_work_remark(work, "older backups were not checked, and all stay: %s",
+		backup_work_remark(work, "older backups could not be checked, so all are kept: %s",
 				   buf_str(&why));
 		return false;
 	}
@@ -195,7 +196,8 @@ void backup_work_keep(struct backup_work *work)
 	if (r == 0)
 		r = backup_point_open(path, &point, &work->text);
 	if (r == 0 && *point->from)
-		r = backup_fail(&work->text, -EEXIST, "a peer has sent a point with the name %s",
+		r = backup_fail(&work->text, -EEXIST,
+				"a restore point named %s was already received from a peer",
 				point->name);
 	if (r < 0)
 		return;

@@ -73,7 +73,7 @@ static int start_worker(struct watch *watch, void (*run)(struct backup_work *wor
 	if (r == 0)
 		become_worker(watch, run);
 	if (r < 0)
-		return backup_fail(&watch->why, r, "no process can be started: %s", strerror(-r));
+		return backup_fail(&watch->why, r, "cannot start a process: %s", strerror(-r));
 	return 0;
 }
 
@@ -90,21 +90,21 @@ static bool is_overdue(struct worker_watch *times)
 	if (is_after && activity_has_moved(watch->worker.pid, &watch->activity))
 		times->moved_ms = now_ms;
 	if (deadline_ms && now_ms - times->begun_ms >= deadline_ms)
-		buf_printf(&watch->why, "%s has not ended within %s",
-			   is_after ? order->program : "the work on the store",
+		buf_printf(&watch->why, "%s did not finish within %s",
+			   is_after ? order->program : "the job on the backup store",
 			   text_format_ms(time, deadline_ms));
 	else if (now_ms - times->moved_ms < stall_ms)
 		return false;
 	else if (is_after && now_ms - times->begun_ms >= quiet_ms)
-		buf_printf(&watch->why, "%s has not ended, and has copied nothing for %s",
+		buf_printf(&watch->why, "%s has not finished, and has copied nothing for %s",
 			   order->program, text_format_ms(time, now_ms - times->moved_ms));
 	else if (!is_after)
-		buf_printf(&watch->why, "nothing has moved for %s: %s",
+		buf_printf(&watch->why, "no progress for %s: %s",
 			   text_format_ms(time, stall_ms),
-			   watch->board->waits_for_lock ? "the removal of an older backup goes on"
+			   watch->board->waits_for_lock ? "an older backup is still being removed"
 			   : order->step == WIRE__BACKUP_ORDER__STEP__COPY
-				   ? "the store or the VM's volume does not answer"
-				   : "the store does not answer");
+				   ? "the backup store or the VM's volume is not responding"
+				   : "the backup store is not responding");
 	return watch->why.len;
 }
 
@@ -123,7 +123,7 @@ static int watch_worker(struct watch *watch)
 	if (r == WORKER_FIRST_STOP && *board->room_text)
 		buf_append_str(&watch->why, board->room_text);
 	else if (r == WORKER_FIRST_STOP)
-		buf_append_str(&watch->why, "the process that watches the volume has died");
+		buf_append_str(&watch->why, "the process that monitors the volume died");
 	else if (r == WORKER_SECOND_STOP)
 		buf_append_str(&watch->why, "the agent was told to stop");
 	return r < 0 ? r : 0;
@@ -141,7 +141,8 @@ static int run_order(struct watch *watch)
 
 	if (watch->request->body_case != WIRE__AGENT_REQUEST__BODY_BACKUP ||
 	    (size_t)order->step >= ARRAY_SIZE(steps) || order->path[0] != '/')
-		return backup_fail(&watch->why, 0, "this is no order for a store of backups");
+		return backup_fail(&watch->why, 0,
+				   "this is not a valid request for a backup store");
 	if (order->step == WIRE__BACKUP_ORDER__STEP__COPY && order->snapshot)
 		start_worker(watch, merge_room_watch, &watch->room);
 	if (!watch->why.len && start_worker(watch, steps[order->step], &watch->worker) == 0)
@@ -156,7 +157,7 @@ static int run_order(struct watch *watch)
 static void explain(const struct watch *watch, bool is_ok, struct buf *text)
 {
 	const struct backup_board *board = watch->board;
-	const char *why = watch->why.len ? buf_str(&watch->why) : "the agent's worker has died";
+	const char *why = watch->why.len ? buf_str(&watch->why) : "the agent's worker process died";
 
 	if (board->ended && (is_ok || !watch->why.len))
 		buf_append_str(text, board->text);

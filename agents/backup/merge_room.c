@@ -104,8 +104,8 @@ void merge_room_watch(struct backup_work *work)
 			if (!tops[i].is_known || tops[i].space.free > needed)
 				continue;
 			snprintf(work->board->room_text, sizeof(work->board->room_text),
-				 "the volume of %.500s has %s left, and merging what the guest "
-				 "writes during the backup needs %s: free some space there",
+				 "the volume of %.500s has %s free, but merging the guest's writes "
+				 "after the backup needs %s: free up space there",
 				 image_on_volume(snapshot->layers[i]),
 				 text_format_bytes(left, tops[i].space.free),
 				 text_format_bytes(need, needed));

@@ -71,8 +71,9 @@ void removals_tell(const json_t *removals, const char *vm_path, struct backup_wo
 			name_gone(removals, vm_path, backlog->after_ms + 1, true);
 
 		if (*unsent)
-			backup_work_remark(work, "%s will not get these backups, which backup_keep "
-					   "has removed before they were sent: %s", backlog->peer,
+			backup_work_remark(work,
+					   "%s will not receive these backups, because backup_keep "
+					   "removed them before they were sent: %s", backlog->peer,
 					   unsent);
 	}
 	unlink(path);

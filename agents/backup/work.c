@@ -67,7 +67,7 @@ bool backup_work_place(struct backup_work *work, char **ret_vm_path, char **ret_
 
 	if (!slash || !text_valid_name(vm, strlen(vm)) ||
 	    !text_valid_name(slash + 1 + (slash[1] == '.'), BACKUP_NAME_MAX)) {
-		backup_work_remark(work, "'%s' names no backup in a store", point);
+		backup_work_remark(work, "'%s' is not a backup in a backup store", point);
 		return false;
 	}
 	*ret_vm_path = mem_printf("%s/%s", work->order->path, vm);

@@ -58,7 +58,8 @@ static void take_reason(const char *said, char *ret_why, size_t size)
 	const char *from = strstr(said, "] ");
 
 	from = from ? from + 2 : said;
-	snprintf(ret_why, size, "Corosync refuses it: %.*s", (int)strcspn(from, "\n"), from);
+	snprintf(ret_why, size,
+		 "Corosync rejects the configuration: %.*s", (int)strcspn(from, "\n"), from);
 }
 
 /* Corosync reads the file and its key as at a start, and exits. */
@@ -147,9 +148,10 @@ uint64_t conf_file_install(const char *path, const struct ring *want, enum conf_
 	origin = ring_origin(buf_str(&there), &version);
 	if (r == 0 && origin != RING_OURS &&
 	    !(origin == RING_FOREIGN && install == RING_TAKE_OVER)) {
-		snprintf(ret_why, size, "%s was %s: move it away, and clusterd writes it anew",
+		snprintf(ret_why, size,
+			 "%s was %s: move it aside, and clusterd will write a new one",
 			 path,
-			 origin == RING_CHANGED ? "changed by hand" : "not written by clusterd");
+			 origin == RING_CHANGED ? "edited manually" : "not written by clusterd");
 		return 0;
 	}
 	if (!install)
@@ -178,6 +180,6 @@ bool conf_file_retire(const char *path, char *ret_why, size_t size)
 	snprintf(away, sizeof(away), "%s.removed", path);
 	r = rename(path, away) < 0 ? -errno : file_sync_above(path);
 	if (r < 0)
-		snprintf(ret_why, size, "%s cannot be put away: %s", path, strerror(-r));
+		snprintf(ret_why, size, "%s cannot be renamed: %s", path, strerror(-r));
 	return r == 0;
 }

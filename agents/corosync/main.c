@@ -129,7 +129,8 @@ static void corosync_reload(char *ret_why, size_t size)
 	}
 	if (error != CS_OK)
 		snprintf(ret_why, size,
-			 "Corosync does not read it (error %d): its log on each node says why",
+			 "Corosync failed to reload its configuration (error %d): check the "
+			 "Corosync log on each node",
 			 (int)error);
 }
 
@@ -156,7 +157,7 @@ static void corosync_leave_ring(char *ret_why, size_t size)
 	corosync_cfg_finalize(handle);
 	/* One that ends may close the connection before it answers. */
 	if (error != CS_OK && error != CS_ERR_LIBRARY)
-		snprintf(ret_why, size, "Corosync does not end (error %d): stop it by hand",
+		snprintf(ret_why, size, "Corosync did not shut down (error %d): stop it manually",
 			 (int)error);
 }
 
@@ -184,8 +185,8 @@ static void take_order(const Wire__RingOrder *order, struct ring *ret)
 static void say_other_name(const struct ring *running, char *ret_why, size_t size)
 {
 	snprintf(ret_why, size,
-		 "Corosync works with the cluster_name '%.50s' until it starts anew: systemctl "
-		 "restart corosync there, on one node after the other",
+		 "Corosync keeps the cluster_name '%.50s' until it is restarted: run systemctl "
+		 "restart corosync, on one node at a time",
 		 running->name);
 }
 
@@ -281,7 +282,7 @@ static int print_running(void (*print)(const struct ring *running))
 	struct ring running;
 
 	if (!read_running(&running)) {
-		fprintf(stderr, "Corosync does not run\n");
+		fprintf(stderr, "Corosync is not running\n");
 		return 1;
 	}
 	print(&running);

@@ -44,7 +44,7 @@ bool dlm_judge(const char *reply, size_t len, char ret_why[DLM_WHY_SIZE])
 		text = json_string_value(json_object_get(error, "text"));
 	if (!yes)
 		snprintf(ret_why, DLM_WHY_SIZE, "%s",
-			 text ? text : "clusterd's answer cannot be understood");
+			 text ? text : "clusterd's reply cannot be parsed");
 	json_decref(json);
 	return yes;
 }
@@ -78,7 +78,7 @@ static bool ask_once(const char *path, uint32_t node, char ret_why[DLM_WHY_SIZE]
 	ssize_t n = -1;
 
 	if (fd < 0) {
-		snprintf(ret_why, DLM_WHY_SIZE, "clusterd does not answer at %s: %s", path,
+		snprintf(ret_why, DLM_WHY_SIZE, "clusterd is not responding at %s: %s", path,
 			 strerror(-fd));
 		return false;
 	}
@@ -88,7 +88,7 @@ static bool ask_once(const char *path, uint32_t node, char ret_why[DLM_WHY_SIZE]
 	close(fd);
 	if (n > 0)
 		return dlm_judge(reply, (size_t)n, ret_why);
-	snprintf(ret_why, DLM_WHY_SIZE, "clusterd gave no answer at %s", path);
+	snprintf(ret_why, DLM_WHY_SIZE, "clusterd did not reply at %s", path);
 	return false;
 }
 

@@ -35,7 +35,8 @@ static cs_error_t end_corosync_of(uint32_t node)
 
 	if (r != CS_OK)
 		return r;
-	r = corosync_cfg_kill_node(cfg, node, "clusterd has cut it off, and DLM waits for that");
+	r = corosync_cfg_kill_node(cfg, node,
+				   "clusterd has cut this node off, and DLM is waiting for it");
 	corosync_cfg_finalize(cfg);
 	return r;
 }
@@ -53,7 +54,8 @@ bool dlm_expel(const char *path, uint32_t node, char ret_why[DLM_WHY_SIZE])
 		return true;
 	/* The node has rebooted. A yes would be taken as the answer to its next failure. */
 	if (!dlm_has_split_member(status, node)) {
-		snprintf(ret_why, DLM_WHY_SIZE, "it takes part, and DLM wants no fence any more");
+		snprintf(ret_why, DLM_WHY_SIZE,
+			 "the node is a DLM member, and DLM no longer needs it fenced");
 		return false;
 	}
 	/* All that has taken its time, and the node may have its storage again. */
@@ -61,8 +63,8 @@ bool dlm_expel(const char *path, uint32_t node, char ret_why[DLM_WHY_SIZE])
 		return false;
 	r = end_corosync_of(node);
 	snprintf(ret_why, DLM_WHY_SIZE,
-		 "it is cut off, but its dlm_controld takes part: its Corosync is told to end "
-		 "(result %d)", (int)r);
+		 "the node is cut off, but its dlm_controld is still a member: its Corosync was "
+		 "told to exit (result %d)", (int)r);
 	clock_sleep(LEAVE_MS);
 	return false;
 }

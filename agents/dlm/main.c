@@ -47,7 +47,7 @@ int main(void)
 
 	read_input(input);
 	if (!dlm_read_node(input, &node)) {
-		fprintf(stderr, "clusterd-dlm-fence: dlm_controld names no node on stdin\n");
+		fprintf(stderr, "clusterd-dlm-fence: dlm_controld did not pass a node on stdin\n");
 		return 1;
 	}
 	conf_of_node(&conf, wrong);

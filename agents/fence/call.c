@@ -250,11 +250,12 @@ static enum said fence_result_judge(const struct agent_call *agent_call,
 		return SAID_DONE;
 	if (result->exited && result->status == STATUS_OFF && strcmp(action, "status") == 0) {
 		if (!says_off(result))
-			*ret_text = mem_printf("exit status 2 without 'Status: OFF', which is no "
-					       "proof%s%s", said[0] ? ": " : "", said);
+			*ret_text = mem_printf("exit status 2 without 'Status: OFF' does not prove "
+					       "that the power is off%s%s",
+					       said[0] ? ": " : "", said);
 		return SAID_OFF;
 	}
-	*ret_text = mem_printf("%s %d%s%s", result->exited ? "exit status" : "ended by signal",
+	*ret_text = mem_printf("%s %d%s%s", result->exited ? "exit status" : "killed by signal",
 			       result->status, said[0] ? ": " : "", said);
 	return SAID_NOTHING;
 }
@@ -287,7 +288,7 @@ static enum said finish_step(struct agent_call *agent_call, struct running *runn
 	secret_erase(&input);
 	timeline_add_mark(agent_call, mark);
 	if (r < 0) {
-		*ret_text = mem_printf("it could not be given its input: %s", strerror(-r));
+		*ret_text = mem_printf("cannot send input to the fence agent: %s", strerror(-r));
 		return SAID_NOTHING;
 	}
 	agent_call->was_off |= strcmp(action, "off") == 0 && says_already_off(&result);
@@ -335,7 +336,8 @@ static enum fence_kind judge_metadata(const struct agent_call *agent_call,
 		return fence_metadata_kind(agent_call->call->agent, metadata, result->output.len,
 					   ret_why);
 	}
-	*ret_why = mem_printf("metadata: %s, so it is not known whether %s switches power", text,
+	*ret_why = mem_printf("the metadata command failed (%s), so it is unknown whether %s "
+			      "controls power", text,
 			      agent_call->call->agent);
 	return FENCE_KIND_UNKNOWN;
 }
@@ -370,23 +372,25 @@ static void judge_off(struct agent_call *agent_call, enum said off, const char *
 	if (status == SAID_OFF && !proves && agent_call->bare)
 		text = say_both_failed(off_text, status_text);
 	else if (status == SAID_OFF && !proves)
-		text = mem_printf("the off command failed (%s); that it is off %s also says of a "
-				  "machine that it does not know",
+		text = mem_printf("the off command failed (%s); the status is off, but %s also "
+				  "reports that for an unknown machine",
 				  off_text, agent_call->call->agent);
 	else if (status == SAID_OFF && off == SAID_DONE)
 		text = mem_strdup(agent_call->was_off ? "off" : "power cut, verified by status");
 	else if (status == SAID_OFF)
-		text = mem_printf("the device reports that it is off; the off command failed (%s)",
+		text = mem_printf("the device reports that the power is off; the off command "
+				  "failed (%s)",
 				  off_text);
 	else if (status == SAID_DONE && off == SAID_DONE)
-		text = mem_strdup("the device took the off command, but reports that it is still "
-				  "on");
+		text = mem_strdup("the device accepted the off command, but reports that the power "
+				  "is still on");
 	else if (status == SAID_DONE)
-		text = mem_printf("the off command failed (%s); the device reports that it is on",
+		text = mem_printf("the off command failed (%s); the device reports that the power "
+				  "is on",
 				  off_text);
 	else if (off == SAID_DONE)
-		text = mem_printf("the device took the off command, but then the status command "
-				  "failed (%s)",
+		text = mem_printf("the device accepted the off command, but then the status "
+				  "command failed (%s)",
 				  status_text);
 	else
 		text = say_both_failed(off_text, status_text);
@@ -400,7 +404,8 @@ static void judge_off(struct agent_call *agent_call, enum said off, const char *
 
 static void set_not_run(struct agent_call *agent_call, int error)
 {
-	_cleanup_(freep) char *text = mem_printf("%s cannot be run on the node that asks: %s",
+	_cleanup_(freep) char *text = mem_printf("%s cannot be run on the node that contacts the "
+						 "device: %s",
 						 agent_call->call->agent, strerror(error));
 
 	set_reply(agent_call, WIRE__AGENT_REPLY__CODE__FAILED, text);
@@ -508,7 +513,8 @@ static void do_one(struct agent_call *agent_call, const char *action)
 		return;
 	}
 	if (said == SAID_OFF && !agent_call->bare)
-		why = mem_printf("off, which %s also says of a machine that it does not know",
+		why = mem_printf("the status is off, but %s also reports that for an unknown "
+				 "machine",
 				 agent_call->call->agent);
 	text = mem_printf("the %s command failed (%s)", action, why);
 	set_reply(agent_call,
@@ -557,7 +563,7 @@ static void fence_action_run(struct agent_call *agent_call)
 		break;
 	default:
 		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
-			  "the agent does not know this action");
+			  "the agent does not support this action");
 	}
 }
 
@@ -571,8 +577,8 @@ static void find_and_act(struct agent_call *agent_call, void (*act)(struct agent
 		return;
 	}
 	text = mem_printf(
-		"%s is not installed on the node that asks: install it there (Debian: apt "
-		"install fence-agents)",
+		"%s is not installed on the node that contacts the device: install it there "
+		"(Debian: apt install fence-agents)",
 		agent_call->call->agent);
 	set_reply(agent_call, WIRE__AGENT_REPLY__CODE__FAILED, text);
 }
@@ -620,7 +626,7 @@ static void check_and_act(struct agent_call *agent_call, void (*act)(struct agen
 	}
 	if (fence_input(call, "status", &input) < 0)
 		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,
-			  "a parameter of the fence device has an unfit name, or a value with a "
+			  "a parameter of the fence device has an invalid name, or a value with a "
 			  "line break: remove the device, and add it again");
 	else if (input.len > RUN_INPUT_MAX)
 		set_reply(agent_call, WIRE__AGENT_REPLY__CODE__REFUSED,

@@ -110,7 +110,7 @@ static int fence_request_serve(struct channel *channel, int signals)
 	} else {
 		reply = wire_new(&wire__agent_reply__descriptor);
 		reply->code = WIRE__AGENT_REPLY__CODE__REFUSED;
-		wire_set(&reply->text, "the fence agent knows no other request than a fence call");
+		wire_set(&reply->text, "the fence agent accepts only fence requests");
 	}
 	r = channel_send(channel, FRAME_AGENT_REPLY, id, &reply->base);
 	return r < 0 ? r : serve_flush(channel);

@@ -14,20 +14,20 @@
 
 enum { NAME_MAX_LEN = 63 };
 
-#define WANTED "clusterd takes only agents that switch power, such as fence_ipmilan"
+#define WANTED "clusterd accepts only agents that control power, such as fence_ipmilan"
 
 /* These agents have the metadata of power switches, but switch no power. */
 static const struct {
 	const char *agent, *what;
 } non_power_agents[] = {
-	{ "fence_aws_vpc_net", "cuts a node off from its network, not from its power" },
-	{ "fence_crosslink", "takes a node that does not answer a ping for dead" },
-	{ "fence_dummy", "switches nothing, it is for tests" },
-	{ "fence_evacuate", "asks OpenStack, and switches nothing" },
-	{ "fence_sbd", "leaves a message for the node, which a node that hangs does not read" },
-	{ "fence_skalar", "takes a machine for off whose host does not answer" },
-	{ "fence_zvm", "takes a machine for off that it does not find" },
-	{ "fence_zvmip", "takes a machine for off that it does not find" },
+	{ "fence_aws_vpc_net", "disconnects a node from the network, but does not power it off" },
+	{ "fence_crosslink", "assumes that a node is dead if it does not answer a ping" },
+	{ "fence_dummy", "is only for tests, and does not control power" },
+	{ "fence_evacuate", "only queries OpenStack, and does not control power" },
+	{ "fence_sbd", "only leaves a message, which a hung node does not read" },
+	{ "fence_skalar", "reports a machine as off if its host does not respond" },
+	{ "fence_zvm", "reports a machine as off if it cannot find it" },
+	{ "fence_zvmip", "reports a machine as off if it cannot find it" },
 };
 
 /* Which actions the metadata name. */
@@ -107,11 +107,12 @@ char *fence_metadata_params(const char *metadata, size_t size)
 static char *metadata_check_actions(const char *agent, const struct actions *actions)
 {
 	if (!actions->off || !actions->status)
-		return mem_printf("%s cannot switch a node off and tell that it is off: " WANTED,
+		return mem_printf("%s cannot both power off a node and confirm that it is "
+				  "off: " WANTED,
 				  agent);
 	if (!actions->on || !actions->reboot || actions->automatic)
-		return mem_printf("%s cuts a node off from storage or the network, not from its "
-				  "power: " WANTED, agent);
+		return mem_printf("%s disconnects a node from storage or the network, but does not "
+				  "power it off: " WANTED, agent);
 	return NULL;
 }
 
@@ -128,8 +129,8 @@ enum fence_kind fence_metadata_kind(const char *agent, const char *metadata, siz
 			return FENCE_KIND_OTHER;
 		}
 	if (size >= FENCE_KIND_METADATA_MAX || !read_metadata(metadata, size, &actions, &params)) {
-		*ret_why = mem_printf("the metadata of %s cannot be read, so it is not known "
-				      "whether it switches power", agent);
+		*ret_why = mem_printf("the metadata of %s cannot be read, so it is unknown whether "
+				      "it controls power", agent);
 		return FENCE_KIND_UNKNOWN;
 	}
 	why = metadata_check_actions(agent, &actions);

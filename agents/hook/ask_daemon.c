@@ -199,7 +199,7 @@ enum hook_answer hook_judge(const char *reply, size_t len, char *ret_why, size_t
 		snprintf(ret_why, why_size, "%s",
 			 why ? why : "clusterd on this node gave no reason");
 	else if (answer == HOOK_NO_ANSWER)
-		snprintf(ret_why, why_size, "its answer cannot be understood");
+		snprintf(ret_why, why_size, "its reply cannot be parsed");
 	json_decref(json);
 	return answer;
 }

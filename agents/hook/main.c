@@ -77,10 +77,9 @@ static int refuse_unasked(const char *why)
 	char text[900];
 
 	snprintf(text, sizeof(text),
-		 "clusterd on this node does not answer (%s), so nobody knows whether this managed "
-		 "VM runs "
-		 "elsewhere; systemctl restart clusterd, or remove clusterd's element from its "
-		 "metadata",
+		 "clusterd on this node is not responding (%s), so it is unknown whether this "
+		 "managed VM is running elsewhere; run systemctl restart clusterd, or remove "
+		 "clusterd's element from the VM's metadata",
 		 why);
 	return hook_refuse(text);
 }
@@ -139,8 +138,8 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 		return hook_refuse(unreadable);
 	if (guest.marked && is_over(dir))
 		return hook_refuse(
-			"this node was cut off from the others, which may have started this "
-			"VM elsewhere: it starts here again once they are heard");
+			"this node was cut off from the other nodes, which may have started this "
+			"VM elsewhere: it can start here again once contact is restored");
 	q.uuid = guest.uuid;
 	q.marked = guest.marked;
 	announced = hook_announces(operation) ? NULL : hook_announced(dir, &guest);

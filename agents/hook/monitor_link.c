@@ -36,8 +36,9 @@ bool hook_monitor_link_make(const char *root, const char *xml, const char *uuid,
 	if (folder && access(folder, F_OK) == 0 && symlink(folder, link) == 0)
 		return true;
 	snprintf(ret_why, why_size,
-		 "the destination cannot link %s to libvirt's folder of this VM (%s), which a "
-		 "post-copy migration needs: allow a longer downtime, or use vm migrate --quick",
+		 "the destination cannot link %s to libvirt's directory for this VM (%s), and "
+		 "post-copy migration needs that link: allow a longer downtime, or use vm migrate "
+		 "--quick",
 		 link, strerror(errno));
 	return false;
 }

@@ -96,7 +96,7 @@ bool hook_tls_file_write(const char *root, char *ret_why, size_t why_size)
 	if (r < 0)
 		snprintf(ret_why, why_size,
 			 "the destination cannot write " DOMAIN_TLS_POLICY_FILE " (%s), without "
-			 "which a large migration crashes QEMU: make that folder writable",
+			 "which a large migration crashes QEMU: make that directory writable",
 			 strerror(-r));
 	return r == 0;
 }

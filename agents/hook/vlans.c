@@ -44,7 +44,8 @@ static bool card_enter_vlan(const char *devices, char *card, hook_vlan_fn *set, 
 		return true;
 	if (tap && card && text_parse_uint(card, 1, 4094, &vlan) == 0)
 		return set(tap, (uint32_t)vlan, ret_why, why_size);
-	snprintf(ret_why, why_size, "the network card %.17s has no tap, or its VLAN cannot be read",
+	snprintf(ret_why, why_size,
+		 "the network card %.17s has no tap device, or its VLAN cannot be read",
 		 mac);
 	return false;
 }
@@ -61,7 +62,7 @@ bool hook_enter_vlans(const char *xml, hook_vlan_fn *set, char *ret_why, size_t 
 	element = text_between(ours, NAMESPACE, ">");
 	rest = cards = text_between(element, " cards=\"", "\"");
 	if (!cards) {
-		snprintf(ret_why, why_size, "the list of VLANs in its metadata cannot be read");
+		snprintf(ret_why, why_size, "the VLAN list in the VM's metadata cannot be read");
 		return false;
 	}
 	while ((card = strsep(&rest, " ")) != NULL)

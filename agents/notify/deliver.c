@@ -37,9 +37,10 @@ static char *run_sender(const struct delivery *delivery, const struct argv *argv
 	if (r < 0)
 		return mem_printf("%s cannot be run: %s", argv->items[0], strerror(-r));
 	if (ret->timed_out)
-		return mem_printf("%s was not done within %s", argv->items[0],
+		return mem_printf("%s did not finish within %s", argv->items[0],
 				  text_format_ms(time, delivery->timeout_ms));
-	return ret->exited ? NULL : mem_printf("%s died of signal %d", argv->items[0], ret->status);
+	return ret->exited ? NULL : mem_printf("%s was killed by signal %d",
+					       argv->items[0], ret->status);
 }
 
 /* For programs that get no secret, and so may be quoted. */
@@ -51,7 +52,7 @@ static char *run_quoted(const struct delivery *delivery, const struct argv *argv
 
 	if (problem || !result.status)
 		return problem;
-	return mem_printf("%s exited with %d%s%.*s", argv->items[0], result.status,
+	return mem_printf("%s exited with status %d%s%.*s", argv->items[0], result.status,
 			  *said ? ": " : "", (int)strcspn(said, "\n"), said);
 }
 
@@ -78,7 +79,7 @@ static char *by_program(const struct delivery *delivery)
 		return mem_printf("name= must be a file in %s", delivery->programs);
 	argv_addf(&argv, "%s/%s", delivery->programs, param_of(delivery, "name"));
 	if (stat(argv.items[0], &file) == 0 && (file.st_uid != geteuid() || (file.st_mode & 022)))
-		return mem_printf("%s must belong to root, and be writable by nobody else",
+		return mem_printf("%s must be owned by root and writable only by root",
 				  argv.items[0]);
 	argv_add_all(&argv, field_text(message, "severity"), field_text(message, "title"),
 		     field_text(message, "message"), NULL);
@@ -135,22 +136,22 @@ static char *curl_problem(const struct run_result *result)
 {
 	static const char *const reasons[256] = {
 		[3] = "the URL is malformed",
-		[6] = "the server's name is not found",
-		[7] = "the server takes no connection",
-		[35] = "TLS fails",
-		[52] = "the server has closed without an answer",
+		[6] = "the server name cannot be resolved",
+		[7] = "cannot connect to the server",
+		[35] = "the TLS handshake failed",
+		[52] = "the server closed the connection without a reply",
 		[60] = "the server's certificate is not trusted; see ca=",
-		[77] = "the file of ca= cannot be read",
+		[77] = "the file given in ca= cannot be read",
 	};
 	uint64_t code = 0;
 
 	if (result->status)
 		return mem_printf("%s (curl: %d)",
-				  reasons[result->status & 255] ?: "the request fails",
+				  reasons[result->status & 255] ?: "the request failed",
 				  result->status);
 	if (text_parse_uint(buf_str(&result->output), 0, 999, &code) == 0 && code / 100 == 2)
 		return NULL;
-	return mem_printf("the server answers with HTTP status %d", (int)code);
+	return mem_printf("the server returned HTTP status %d", (int)code);
 }
 
 static char *by_curl(const struct delivery *delivery, int body)
@@ -161,7 +162,7 @@ static char *by_curl(const struct delivery *delivery, int body)
 	_cleanup_(buf_free) struct buf config = { 0 };
 
 	if (field_is(delivery->channel, "kind", "webhook") && add_body(&config, delivery, body) < 0)
-		return mem_printf("the message cannot be kept in memory: %s", strerror(errno));
+		return mem_printf("the message cannot be buffered in memory: %s", strerror(errno));
 	add_option(&config, "url", "", *url ? url : param_of(delivery, "url"));
 	add_option(&config, "cacert", "", param_of(delivery, "ca"));
 	add_option(&config, "user", "", secret_from(delivery->secret, "user="));

@@ -99,11 +99,13 @@ char *failover_report(const json_t *incident)
 		   : node_died(incident)		      ? "died"
 		   : field_is(incident, "end", "open")	      ? "is lost" : "was lost");
 	if (toll.waiting)
-		buf_printf(&out, "%d %s to run again", toll.waiting,
-			   toll.waiting == 1 ? "VM still waits" : "VMs still wait");
+		buf_printf(&out, "%d %s to be restarted", toll.waiting,
+			   toll.waiting == 1 ? "VM is still waiting" : "VMs are still waiting");
 	else if (toll.restarted)
 		buf_printf(&out, "%d %s after %s", toll.restarted,
-			   toll.restarted == 1 ? "VM runs again" : "VMs run again, the last one",
+			   toll.restarted == 1 ? "VM is running again"
+					       : "VMs are running again, the "
+			   "last one",
 			   text_format_ms(took, (uint64_t)toll.last_ms));
 	else
 		buf_append_str(&out, "no VM was restarted");

@@ -25,7 +25,8 @@ static const char *job_work(const char *socket, const json_t *channel, const jso
 						     field_text(channel, "name")));
 		client_free(link.client);
 		if (!answer)
-			return "the secret cannot be opened: see journalctl -u clusterd";
+			return "the channel's secret cannot be retrieved: see journalctl -u "
+			       "clusterd";
 	}
 	return deliver(&(struct delivery){ channel, field_text(answer, "secret"), message,
 					   CLUSTERD_CONF_DIR "/notify.d", DELIVERY_MS }) ?: "";
@@ -43,7 +44,8 @@ void job_start(struct job *job, const char *socket, const json_t *channel, const
 	}
 	*job = (struct job){ true, pid < 0 ? 0 : pid, ends[0] };
 	if (pid < 0) {
-		snprintf(job->problem, sizeof(job->problem), "no process: %s", strerror(errno));
+		snprintf(job->problem, sizeof(job->problem),
+			 "cannot start a process: %s", strerror(errno));
 		close(ends[0]);
 	}
 	close(ends[1]);
@@ -59,7 +61,7 @@ bool job_has_ended(struct job *job)
 	if (!job->pid)
 		return true;
 	if (status || read(job->result_fd, job->problem, sizeof(job->problem) - 1) < 0)
-		snprintf(job->problem, sizeof(job->problem), "the delivery was broken off");
+		snprintf(job->problem, sizeof(job->problem), "the delivery was aborted");
 	close(job->result_fd);
 	wire_text_line(job->problem);
 	return true;

@@ -35,7 +35,8 @@ static void start_test(struct lane *lane, const struct lane_look *look)
 	const char *node = field_text(look->outbox, "node");
 	_cleanup_(freep) char *key = mem_printf("test %s", node);
 	_cleanup_(freep) char *text =
-		mem_printf("%s can send by channel %s", node, field_text(lane->channel, "name"));
+		mem_printf("%s can send notifications through channel %s",
+			   node, field_text(lane->channel, "name"));
 	json_auto_t *message = message_of_node(look->outbox, "test", look->wall_ms,
 		message_item("test", key, false, text, look->wall_ms));
 

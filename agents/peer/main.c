@@ -41,11 +41,11 @@ static bool is_overdue(struct worker_watch *watch)
 	if (!longest_ms && order->step == WIRE__PEER_ORDER__STEP__GREET)
 		longest_ms = GREET_LONGEST_MS;
 	if (longest_ms && clock_ms() - watch->begun_ms >= longest_ms)
-		buf_printf(errand->why, "it has not answered within %s",
+		buf_printf(errand->why, "the peer did not respond within %s",
 			   text_format_ms(time, longest_ms));
 	else if (clock_ms() - watch->moved_ms >= stall_ms)
 		buf_printf(errand->why,
-			   "nothing has moved for %s: the line or a store does not answer",
+			   "no progress for %s: the link or a backup store is not responding",
 			   text_format_ms(time, stall_ms));
 	return errand->why->len;
 }
@@ -70,7 +70,7 @@ static int run_errand(struct errand *errand, const char *key_file)
 	int forked, r = 0;
 
 	if (errand->request->body_case != WIRE__AGENT_REQUEST__BODY_PEER) {
-		buf_append_str(errand->why, "this is no order about a peer");
+		buf_append_str(errand->why, "this is not a valid request for the peer agent");
 		return 0;
 	}
 	forked = worker_fork(&worker);
@@ -81,7 +81,7 @@ static int run_errand(struct errand *errand, const char *key_file)
 		_exit(0);
 	}
 	if (forked < 0)
-		buf_printf(errand->why, "no process can be started: %s", strerror(-forked));
+		buf_printf(errand->why, "cannot start a process: %s", strerror(-forked));
 	else
 		r = await_worker(errand, &worker);
 	worker_signal(&worker, SIGKILL, WORKER_DEATH_MS);
@@ -102,7 +102,7 @@ static int answer_order(struct channel *channel, uint64_t id, const Wire__AgentR
 		return r;
 	if (!errand.board->has_reply)
 		peer_board_fail(errand.board, WIRE__AGENT_REPLY__CODE__FAILED,
-				why.len ? buf_str(&why) : "the agent's worker has died");
+				why.len ? buf_str(&why) : "the agent's worker process died");
 	reply = wire__agent_reply__unpack(NULL, errand.board->reply_len, errand.board->reply);
 	r = reply ? channel_send(channel, FRAME_AGENT_REPLY, id, &reply->base) : -EBADMSG;
 	wire__agent_reply__free_unpacked(reply, NULL);

@@ -78,11 +78,12 @@ static int greet(struct step *step)
 	if (r < 0)
 		return r;
 	if (!json_is_array(all) || json_array_size(all) > WIRE_SITE_VMS_MAX)
-		return backup_fail(&step->why, -EPROTO, "it has sent no list of at most %d VMs",
+		return backup_fail(&step->why, -EPROTO,
+				   "the peer's VM list is missing or has more than %d VMs",
 				   WIRE_SITE_VMS_MAX);
 	for (size_t i = 0; i < json_array_size(all); i++)
 		if (!read_site_vm(json_array_get(all, i), list[reply.n_vms++] = &vms[i]))
-			return backup_fail(&step->why, -EPROTO, "its list of VMs is not valid");
+			return backup_fail(&step->why, -EPROTO, "the peer's VM list is not valid");
 	reply.vms = list;
 	leave_reply(step->board, &reply);
 	return 0;
@@ -132,7 +133,8 @@ static int send_next_point(struct step *step)
 	    order->n_stores != 1 || order->stores[0][0] != '/' ||
 	    text_copy(replica.volume, sizeof(replica.volume), order->replica->volume) < 0 ||
 	    text_copy(replica.bridges, sizeof(replica.bridges), order->replica->bridges) < 0)
-		return backup_fail(&step->why, -EINVAL, "the order lacks a VM, store or replica");
+		return backup_fail(&step->why, -EINVAL,
+				   "the request lacks a VM, backup store or replica");
 	replica.every_s = order->replica->every_s;
 	replica.keep = order->replica->keep;
 	slash = order->replica->sent ? strrchr(order->replica->sent->point, '/') : NULL;
@@ -160,7 +162,7 @@ static int serve_peers(struct step *step)
 	int r = 0;
 
 	if (!order->port || order->port > UINT16_MAX)
-		return backup_fail(&step->why, -EINVAL, "the order lacks a port");
+		return backup_fail(&step->why, -EINVAL, "the request lacks a port");
 	/* A vault asks nothing, so its key opens nothing here. */
 	for (size_t i = 0; r == 0 && i < order->n_peers; i++) {
 		const Wire__Peer *peer = order->peers[i];
@@ -188,14 +190,14 @@ static int run_step(struct step *step)
 	if (order->step == WIRE__PEER_ORDER__STEP__LISTEN)
 		return serve_peers(step);
 	if (!peer || !peer->port || peer->port > UINT16_MAX)
-		return backup_fail(&step->why, -EINVAL, "the order lacks a peer");
+		return backup_fail(&step->why, -EINVAL, "the request lacks a peer");
 	step->place = (struct peer_place){ (const char *const *)peer->addresses, peer->n_addresses,
 					   (uint16_t)peer->port, peer->key };
 	if (order->step == WIRE__PEER_ORDER__STEP__GREET)
 		return greet(step);
 	if (order->step == WIRE__PEER_ORDER__STEP__SEND)
 		return send_next_point(step);
-	return backup_fail(&step->why, -EINVAL, "the order has an unknown step");
+	return backup_fail(&step->why, -EINVAL, "the request has an unknown step");
 }
 
 void peer_step_run(const Wire__AgentRequest *request, const char *key_file,

@@ -109,7 +109,7 @@ static struct watchdog_facts ask_feeder(struct watchdog_order order)
 	if (send(WATCHDOG_FD, &order, sizeof(order), MSG_NOSIGNAL) != sizeof(order) ||
 	    poll(&p, 1, FEEDER_MS) <= 0 ||
 	    recv(WATCHDOG_FD, &facts, sizeof(facts), 0) != sizeof(facts)) {
-		fprintf(stderr, "beat ended reason=\"clusterd-watchdog does not answer\"\n");
+		fprintf(stderr, "beat ended reason=\"clusterd-watchdog is not responding\"\n");
 		exit(1);
 	}
 	return facts;
@@ -148,7 +148,8 @@ static void session_begin(struct selffence *selffence)
 	selffence->facts = (struct watchdog_facts){ 0 };
 	if (lease_ms > BEATS_LEASE_MAX_MS) {
 		snprintf(selffence->facts.why, sizeof(selffence->facts.why),
-			 "Corosync's token and consensus are too long: a lease would be %llu s",
+			 "Corosync's token and consensus timeouts are too long: a lease would last "
+			 "%llu s",
 			 (unsigned long long)lease_ms / 1000);
 		return;
 	}
@@ -187,8 +188,8 @@ static uint64_t feed_until_ms(struct selffence *selffence)
 		return selffence->group.beats.deadline_ms;
 	if (!selffence->starved_ms) {
 		selffence->starved_ms = clock_ms();
-		fprintf(stderr, "beat machine-is-reset reason=\"an administrator wants to see that "
-			"its watchdog does that\"\n");
+		fprintf(stderr, "beat machine-is-reset reason=\"an administrator is testing "
+			"whether the watchdog resets this machine\"\n");
 	}
 	return selffence->starved_ms;
 }
@@ -243,7 +244,7 @@ static void keep_session(struct selffence *selffence, uint64_t now_ms)
 	else if (beats->phase == BEATS_HELD && selffence->group.ring_ms &&
 		 lease_length_ms(selffence->group.ring_ms) > beats->lease_ms)
 		snprintf(selffence->facts.why, sizeof(selffence->facts.why),
-			 "Corosync's token or consensus has become longer");
+			 "Corosync's token or consensus timeout was increased");
 }
 
 /* ------------------------------------------------------------------ the state file */
@@ -310,8 +311,8 @@ static void see_writes(struct selffence *selffence)
 	pthread_mutex_lock(&selffence->group.lock);
 	write_state(selffence);
 	pthread_mutex_unlock(&selffence->group.lock);
-	fprintf(stderr, "beat machine-is-reset reason=\"guests ran here, and what they wrote to a "
-		"%s may still be on its way\"\n", target);
+	fprintf(stderr, "beat machine-is-reset reason=\"guests ran here, and their writes to a %s "
+		"may still be in flight\"\n", target);
 	/* The sooner the better: the node may reach the others again meanwhile. */
 	tell_feeder(selffence, WATCHDOG_TIMEOUT_S, clock_ms());
 }
@@ -324,9 +325,9 @@ static void end_guests(struct selffence *selffence)
 	if (!selffence->over_ms) {
 		selffence->over_ms = now_ms;
 		set_gate(selffence, true);
-		fprintf(stderr, "beat lease-over reason=\"no majority of the voters has "
-			"heard this node in time: its guests are ended, as others may start "
-			"them\"\n");
+		fprintf(stderr, "beat lease-over reason=\"this node's heartbeat did not reach a "
+			"majority of the voters in time: killing its guests, because other nodes "
+			"may start them\"\n");
 	}
 	if (now_ms < selffence->clean_ms + LOOK_MS)
 		return;
@@ -372,7 +373,7 @@ static bool read_order(struct selffence *selffence)
 	}
 	if (selffence->order && (strcmp(order->cluster, selffence->order->cluster) != 0 ||
 				 order->node != selffence->order->node)) {
-		fprintf(stderr, "beat ended reason=\"this node is of another cluster now\"\n");
+		fprintf(stderr, "beat ended reason=\"this node now belongs to another cluster\"\n");
 		exit(1);
 	}
 	wire_free(selffence->order);
@@ -449,8 +450,8 @@ static bool may_end(struct selffence *selffence)
 		return false;
 	}
 	set_gate(selffence, false);
-	fprintf(stderr, "beat not-stopped reason=\"guests run here, and without a majority nobody "
-		"can be told that they will not end by themselves any more\"\n");
+	fprintf(stderr, "beat not-stopped reason=\"guests are running here, and without a majority "
+		"this node cannot announce that it will no longer fence itself\"\n");
 	return false;
 }
 

@@ -123,8 +123,9 @@ static void carrier_receive(const struct volume_carrier *carrier, struct lease_s
 static void volume_channel_log_use(struct volume_channel *volume_channel, bool is_used)
 {
 	if (is_used && !volume_channel->is_used)
-		fprintf(stderr, "beat goes-by-volumes reason=\"there is no majority of the voters "
-			"here: guests run on while one is heard by a volume\"\n");
+		fprintf(stderr, "beat goes-by-volumes reason=\"Corosync sees no majority of the "
+			"voters: guests keep running while a majority is reachable through a "
+			"volume\"\n");
 	if (!is_used && volume_channel->is_used)
 		fprintf(stderr, "beat goes-by-corosync reason=\"there is a majority again\"\n");
 	volume_channel->is_used = is_used;

@@ -139,7 +139,7 @@ static const char *why_not(int error)
 	if (error == -EBADE)
 		return "this node's key is not registered there";
 	if (error == -EEXIST)
-		return "the LUN is not that volume any more";
+		return "the LUN no longer holds that volume";
 	return strerror(-error);
 }
 

@@ -56,8 +56,8 @@ int watchdog_device_open(uint32_t timeout_s, struct watchdog_facts *ret)
 
 	*ret = (struct watchdog_facts){ 0 };
 	if (runs_for_ever()) {
-		snprintf(ret->why, sizeof(ret->why), DEVICE " could never be switched off again: "
-			 "load its module with nowayout=0");
+		snprintf(ret->why, sizeof(ret->why), DEVICE " could never be disabled again: load "
+							    "its module with nowayout=0");
 		return -EPERM;
 	}
 	fd = open(DEVICE, O_WRONLY | O_CLOEXEC);
@@ -65,22 +65,26 @@ int watchdog_device_open(uint32_t timeout_s, struct watchdog_facts *ret)
 		int error = errno;
 
 		snprintf(ret->why, sizeof(ret->why), DEVICE ": %s; %s", strerror(error),
-			 error == EBUSY ? "something else feeds it, systemd (RuntimeWatchdogSec=) "
-					  "or a watchdog daemon: only clusterd may"
-					: "load the module of the machine's watchdog, or softdog");
+			 error == EBUSY ? "it is in use by systemd (RuntimeWatchdogSec=) or a "
+					  "watchdog daemon, but clusterd needs exclusive use"
+					: "load the kernel module for the machine's watchdog, or "
+					  "softdog");
 		return -error;
 	}
 	if (ioctl(fd, WDIOC_GETSUPPORT, &info) < 0 ||
 	    !watchdog_goes_on(info.options, (const char *)info.identity)) {
-		snprintf(ret->why, sizeof(ret->why), DEVICE " is switched off when who feeds it "
-			 "dies, so it guards nothing: use another one, or softdog");
+		snprintf(ret->why, sizeof(ret->why), DEVICE " is disabled when the process that "
+							    "feeds it dies, so it gives no "
+							    "protection: use another watchdog, or "
+							    "softdog");
 		return watchdog_open_fail(fd, -EOPNOTSUPP, ret);
 	}
 	snprintf(ret->device, sizeof(ret->device), "%.32s", (const char *)info.identity);
 	if (ioctl(fd, WDIOC_SETTIMEOUT, &wanted) < 0 || ioctl(fd, WDIOC_GETTIMEOUT, &got) < 0 ||
 	    got != (int)timeout_s) {
-		snprintf(ret->why, sizeof(ret->why), "%s in " DEVICE " does not take a timeout of "
-			 "%u s: use another one, or softdog", ret->device, (unsigned)timeout_s);
+		snprintf(ret->why, sizeof(ret->why),
+			 "%s in " DEVICE " does not accept a timeout of %u s: use another "
+			 "watchdog, or softdog", ret->device, (unsigned)timeout_s);
 		return watchdog_open_fail(fd, -ERANGE, ret);
 	}
 	ret->timeout_ms = timeout_s * 1000;

@@ -105,7 +105,7 @@ static void reap_child(struct feeder *feeder)
 		return;
 	feeder->is_over = stop && WIFEXITED(status) && WEXITSTATUS(status) == WATCHDOG_EXIT_DONE;
 	if (!feeder->is_over)
-		fprintf(stderr, "watchdog child-ended status=%d reason=\"it is started again\"\n",
+		fprintf(stderr, "watchdog child-ended status=%d reason=\"restarting it\"\n",
 			status);
 	close(feeder->socket);
 	feeder->child = 0;
@@ -155,7 +155,7 @@ static void feeder_feed_watchdog(struct feeder *feeder)
 	}
 	if (!feeder->logged_unfed)
 		fprintf(stderr, "watchdog not-fed reason=\"this node has lost its lease, and its "
-			"guests are not known to have ended: the machine is reset\"\n");
+			"guests may still be running: the machine will be reset\"\n");
 	feeder->logged_unfed = true;
 }
 

@@ -98,8 +98,8 @@ int chain_check_data(const char *json, size_t size, const Wire__Disk *disk, cons
 	    image.st_dev == data.st_dev)
 		return 0;
 	snprintf(ret_why, why_size,
-		 "its data are in %.200s, which is not on the same volume: a node that is cut off "
-		 "from one could go on writing to the other; put both on one, or make one image of "
+		 "its data file %.200s is not on the same volume, so a node that is cut off from "
+		 "one file could keep writing to the other; put both on one volume, or combine "
 		 "them with qemu-img convert", path);
 	return -EXDEV;
 }
@@ -134,9 +134,9 @@ int chain_check_place(const char *path, const char *directory, char *ret_why, si
 	    is_whole(&root, &fs, &file))
 		return 0;
 	snprintf(ret_why, why_size,
-		 "%.200s leads to another place than the volume %.100s: a node that is cut off "
-		 "from that could go on writing there; name the place itself, or put the image on "
-		 "the volume", path, volume);
+		 "%.200s resolves to a location outside the volume %.100s, so a node that is cut "
+		 "off from the volume could keep writing to it; use the real path, or put the "
+		 "image on the volume", path, volume);
 	return -EXDEV;
 }
 
@@ -176,7 +176,7 @@ static int ask_qemu_img(Wire__Disk *disk, uint64_t timeout_ms, char *ret_why, si
 	else if (!result.exited || result.status != 0)
 		snprintf(ret_why, why_size, "%s", buf_str(&result.errors));
 	else if (chain_parse(buf_str(&result.output), result.output.len, disk) < 0)
-		snprintf(ret_why, why_size, "%s gave no answer that can be understood", qemu_img);
+		snprintf(ret_why, why_size, "the output of %s cannot be parsed", qemu_img);
 	else
 		return chain_check_data(buf_str(&result.output), result.output.len, disk, clustered,
 					ret_why, why_size);

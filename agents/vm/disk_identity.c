@@ -86,15 +86,15 @@ static int disk_identity_verify(const char *dir, const char *root, const char *u
 		return 0;
 	if (lasting)
 		snprintf(ret_why, why_size,
-			 "disk %s (%.200s) is another one than when it ran here last, which was "
-			 "%.200s: write that name into its definition (clusterctl vm edit), or, if "
-			 "it is to have the new one, %.200s", disk->target, disk->source, before,
+			 "disk %s (%.200s) is a different device than when the VM last ran here: "
+			 "in the definition (clusterctl vm edit), specify %.200s for the old "
+			 "device, or %.200s for the new one", disk->target, disk->source, before,
 			 lasting);
 	else
 		snprintf(ret_why, why_size,
-			 "disk %s (%.200s) was %.200s when it ran here last, and is missing or "
-			 "cannot be identified now: connect that disk, and write that name into "
-			 "its definition (clusterctl vm edit)", disk->target, disk->source, before);
+			 "disk %s (%.200s) was %.200s when the VM last ran here, and is now "
+			 "missing or cannot be identified: connect that disk, and use that name in "
+			 "the definition (clusterctl vm edit)", disk->target, disk->source, before);
 	return -ESTALE;
 }
 
@@ -132,9 +132,9 @@ static int disk_identity_compare(const char *root, const char *name, char *ret_w
 	if (here && wwid_same_path(there, here))
 		return 0;
 	snprintf(ret_why, why_size,
-		 "%.200s may be another disk here than on its last node: write %.200s into its "
-		 "definition (clusterctl vm edit)", source,
-		 *there ? there : "the disk's name below /dev/disk/by-id");
+		 "%.200s may be a different disk here than on the VM's previous node: use %.200s "
+		 "in the definition (clusterctl vm edit)", source,
+		 *there ? there : "the disk's name in /dev/disk/by-id");
 	return -ESTALE;
 }
 

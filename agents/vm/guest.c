@@ -324,7 +324,7 @@ static struct domain_state being_made(void)
 	return (struct domain_state){ .state = DOMAIN_STATE_UNKNOWN,
 				      .reason = "",
 				      .libvirt_id = -1,
-				      .text = "libvirt is about to make it" };
+				      .text = "libvirt is about to create the domain" };
 }
 
 static struct domain_state not_there(void)
@@ -456,7 +456,7 @@ static const char *absent_text(const struct guest *guest, int stopped)
 		return stopped == VIR_DOMAIN_EVENT_STOPPED_CRASHED ? "the guest crashed"
 								   : "its QEMU process died";
 	case WIRE__VM_REPORT__CAUSE__OUTSIDE:
-		return "it was destroyed by other tools than clusterd";
+		return "it was powered off by a tool other than clusterd";
 	case WIRE__VM_REPORT__CAUSE__KILLED:
 		return stopped == VIR_DOMAIN_EVENT_STOPPED_SAVED ? "saved" : "";
 	case WIRE__VM_REPORT__CAUSE__HANDED_OVER:

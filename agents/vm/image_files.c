@@ -262,11 +262,11 @@ static void say_own_file(const Wire__Disk *disk, const struct image_file *file, 
 			 char *ret_why, size_t size)
 {
 	snprintf(ret_why, size,
-		 "the %s %.250s of its disk %s is on this node alone, and %s; copy that file to a "
-		 "volume and have the image name the copy (qemu-img %s)", role_words(file->role),
+		 "the %s %.250s of disk %s is local to this node, and %s; copy that file to a "
+		 "volume and point the image at the copy (qemu-img %s)", role_words(file->role),
 		 file->path, disk->target,
-		 leaves ? "a file by that name on another node may hold other data"
-			: "it may hold other data than the file on the node where the VM ran last",
+		 leaves ? "a file with that name on another node may hold different data"
+			: "it may differ from the file on the node where the VM last ran",
 		 file->role == WIRE__NEEDED_FILE__ROLE__DATA ? "amend" : "rebase -u");
 }
 
@@ -314,9 +314,9 @@ static bool has_deleted(const Wire__Disk *disk, pid_t pid, const char *deleted, 
 	path = path ? path : replaced_file(disk, pid);
 	if (path)
 		snprintf(ret_why, size,
-			 "the file %.250s of its disk %s was deleted or replaced, and only the "
-			 "running guest still has its data; do not stop the VM before you have "
-			 "copied that data", path, disk->target);
+			 "the file %.250s of disk %s was deleted or replaced, and only the running "
+			 "guest still has its data; do not stop the VM until you have copied that "
+			 "data", path, disk->target);
 	return path;
 }
 

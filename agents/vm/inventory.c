@@ -54,7 +54,7 @@ static bool tell_guests(struct request *request, struct libvirt_connection *link
 		return false;
 	if (guest_adopt_all(agent, conn, link) == 0)
 		return true;
-	snprintf(why, VM_WHY_SIZE, "libvirtd does not say which guests run");
+	snprintf(why, VM_WHY_SIZE, "libvirtd did not report which guests are running");
 	return false;
 }
 

@@ -54,8 +54,8 @@ static void cancel_upset_move_locked(struct guest *guest, bool has_panicked)
 		return;
 	guest->move.has_panicked = has_panicked;
 	guest->move.upset = has_panicked ? "the guest crashed during the migration"
-					 : "the guest put itself to sleep during the migration: "
-					   "try again, which wakes it, and switch sleep off in it";
+					 : "the guest went to sleep during the migration: try "
+					   "again, which wakes it, and disable sleep in the guest";
 	atomic_store(&guest->cancel, true);
 }
 
@@ -257,7 +257,7 @@ static void set_connected(struct agent *agent, bool connected, const char *why)
 	before = agent->connected;
 	agent->connected = connected;
 	agent->life += connected;
-	snprintf(agent->why, sizeof(agent->why), "libvirtd does not answer at %.100s: %.150s",
+	snprintf(agent->why, sizeof(agent->why), "libvirtd is not responding at %.100s: %.150s",
 		 agent->uri, why);
 	pthread_mutex_unlock(&agent->lock);
 	if (before || connected)
@@ -300,7 +300,7 @@ static bool keep_once(struct agent *agent)
 		set_connected(agent, true, "");
 		guest_adopt_all(agent, conn, NULL);
 		wait_until_lost(agent);
-		set_connected(agent, false, "the connection broke");
+		set_connected(agent, false, "the connection was lost");
 		if (panics >= 0)
 			virConnectDomainQemuMonitorEventDeregister(conn, panics);
 	} else {

@@ -123,7 +123,7 @@ static int read_start_chain(const Wire__DomStart *start, virConnectPtr conn, str
 	    chain_has_only_gained(list, ret->n, start->last_chain))
 		return 1;
 	snprintf(ret_why, why_size,
-		 "the disks' backing files are not those of its last run; starting it might "
+		 "the disks' backing files have changed since the VM last ran; starting it might "
 		 "destroy newer data");
 	return 0;
 }
@@ -192,7 +192,7 @@ static bool check_guest(struct request *request, struct libvirt_connection *link
 	    strcasecmp(mark.uuid, request->guest->uuid) == 0)
 		return true;
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED,
-		       "its definition is that of another guest: the uuid in it is not its own",
+		       "the definition belongs to another guest: its UUID does not match this VM",
 		       NULL);
 	return false;
 }
@@ -205,8 +205,8 @@ static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret, size_t
 
 	local_disk_advise(path ? path : own->source, advice, sizeof(advice));
 	snprintf(ret, size,
-		 "disk %s (%.300s) is another one here: it ran on another node, whose own one by "
-		 "that name it wrote; only that node can run it as it is. Or %s", own->target,
+		 "disk %s (%.300s) is local, and its current data is on the node where the VM last "
+		 "ran; run the VM on that node. To use the disk elsewhere, %s", own->target,
 		 own->source, advice);
 }
 
@@ -292,7 +292,7 @@ static bool fetch_tpm(struct request *request, struct libvirt_connection *link, 
 {
 	const Wire__DomStart *start = request->body->start;
 	const char *uuid = request->guest->uuid;
-	char why[WIRE_TEXT_MAX + 1] = "only the node where it ran last has what its TPM holds";
+	char why[WIRE_TEXT_MAX + 1] = "the TPM state exists only on the node where the VM last ran";
 
 	/* A start that was given up, or finds its guest here, must leave the TPM alone. */
 	if ((!strstr(buf_str(xml), "<tpm ") && !strstr(buf_str(xml), "<tpm>")) ||
@@ -321,7 +321,7 @@ static bool make_definition(struct request *request, struct libvirt_connection *
 			     start->cpu, xml) == 0)
 		return check_guest(request, link, xml);
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED,
-		       "its definition cannot be read", NULL);
+		       "the VM's definition cannot be read", NULL);
 	return false;
 }
 
@@ -409,7 +409,7 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	if (guest_making(request->agent, request->guest) < 0) {
 		tpm_keeper_after_start(request->guest->uuid, false);
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,
-			       "libvirt does not say how it is", NULL);
+			       "libvirt did not report the VM's state", NULL);
 		return;
 	}
 	start_it(request, conn, &xml, &outcome);
@@ -441,7 +441,7 @@ static bool is_lost(struct request *request, struct outcome *ret)
 	    guest_wait_absent(request->agent, request->guest, clock_ms() + TIDY_MS))
 		return false;
 	outcome_set(ret, OUTCOME_REFUSED,
-		    "libvirt has lost it, and it cannot hear the power button");
+		    "libvirt has lost track of the VM, so it cannot receive a shutdown request");
 	return true;
 }
 
@@ -598,7 +598,7 @@ static void run_retry(struct request *request, struct libvirt_connection *link)
 	if (agent_connect(request->agent, link, &conn, why) < 0) {
 		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
 	} else if (guest_lock(request->guest, VM_LOOK_MS) < 0) {
-		outcome_set(&outcome, OUTCOME_FAILED, "libvirt hung when it was asked about it");
+		outcome_set(&outcome, OUTCOME_FAILED, "libvirt hung when queried about this VM");
 	} else {
 		lifecycle_retry(conn, request->guest->uuid, &outcome);
 		guest_unlock(request->guest);
@@ -695,8 +695,8 @@ static void change_until_known(struct request *request, struct libvirt_connectio
 		clock_sleep(LOOK_MS);
 	} while (clock_ms() < end_ms && !atomic_load(&request->answered));
 	outcome_set(ret, OUTCOME_FAILED,
-		    "libvirtd was lost during the change, so the guest may have it all the same: "
-		    "when libvirtd runs again, see clusterctl vm show before you repeat it");
+		    "the connection to libvirtd was lost, but the change may have been applied: "
+		    "when libvirtd is running again, check clusterctl vm show before you retry");
 }
 
 void vm_do_change(struct request *request, struct libvirt_connection *link)
@@ -753,7 +753,7 @@ void vm_do_action(struct request *request, struct libvirt_connection *link)
 		break;
 	default:
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED,
-			       "the agent does not know this action", NULL);
+			       "the agent does not support this action", NULL);
 	}
 }
 
@@ -779,8 +779,8 @@ void vm_do_xml(struct request *request, struct libvirt_connection *link)
 	}
 	if (strlen(xml) > WIRE_XML_MAX || !wire_text_ok(xml, strlen(xml), true)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,
-			       "its live definition is larger than 48 KiB, more than clusterd can "
-			       "tell: see it with virsh dumpxml on the node where it runs", NULL);
+			       "the VM's live definition exceeds clusterd's limit of 48 KiB: view "
+			       "it with virsh dumpxml on the node where the VM is running", NULL);
 		return;
 	}
 	reply.xml = xml;

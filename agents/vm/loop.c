@@ -99,7 +99,7 @@ static int agent_new(const char *uri, struct agent **ret)
 	pthread_mutex_init(&agent->lock, NULL);
 	pthread_mutex_init(&agent->watch_lock, NULL);
 	pthread_cond_init(&agent->lost_cond, NULL);
-	snprintf(agent->why, sizeof(agent->why), "libvirtd has not answered yet at %.150s", uri);
+	snprintf(agent->why, sizeof(agent->why), "libvirtd has not responded yet at %.150s", uri);
 	agent->pool = pool_new(uri);
 	agent->facts = vm_facts_new();
 	agent->local = vm_local_new();

@@ -102,8 +102,8 @@ static bool would_end(virConnectPtr conn, const char *uuid)
 
 static const char *why_inactive(struct guest_state guest_state)
 {
-	return guest_state.torn ? "it is paused, its last live migration failed"
-				: "it came here paused, by a live migration";
+	return guest_state.torn ? "the VM was left paused by a failed live migration"
+				: "the VM was live-migrated here while paused";
 }
 
 /* libvirt 11.3 has QEMU 10 activate the disks of a guest that a migration leaves paused. */
@@ -147,7 +147,7 @@ static virConnectPtr connect_if_active(struct request *request, struct libvirt_c
 	if (!conn)
 		return NULL;
 	if (guest_state.held) {
-		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
+		outcome_set(&outcome, OUTCOME_FAILED, "libvirt did not report the VM's state");
 		migrate_request_finish(request, link, &outcome);
 		return NULL;
 	}
@@ -159,8 +159,8 @@ static virConnectPtr connect_if_active(struct request *request, struct libvirt_c
 	if (!guest_state.torn && (guest_state.ran || !would_end(conn, request->guest->uuid)))
 		return conn;
 	outcome_set(&outcome, OUTCOME_REFUSED,
-		    "%s, and has not run since: QEMU would end it if it were moved again; resume "
-		    "it first: clusterctl vm resume %s",
+		    "%s, and has not run since: another migration would crash its QEMU; resume it "
+		    "first: clusterctl vm resume %s",
 		    why_inactive(guest_state), request->body->domain->name);
 	migrate_request_finish(request, link, &outcome);
 	return NULL;
@@ -321,8 +321,9 @@ static bool leaves_by(const Wire__DomMigrate *ask, struct outcome *ret)
 	    text_in_network(source, ask->network))
 		return true;
 	outcome_set(ret, OUTCOME_REFUSED,
-		    "its memory would leave by %s, which is not in migration.network (%s): look at "
-		    "the routes to %s (ip route get %s)", source, ask->network, ask->target,
+		    "the migration would use the source address %s, which is not in "
+		    "migration.network (%s): check the routes to %s (ip route get %s)",
+		    source, ask->network, ask->target,
 		    ask->target);
 	return false;
 }
@@ -348,7 +349,7 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 		     migrate_judge_awake(domain, why, sizeof(why)) == 0 &&
 		     (!method->live || migrate_judge_snapshots(domain, why, sizeof(why)) == 0)))
 		return true;
-	outcome_set(ret, OUTCOME_REFUSED, "it cannot leave: %s", why);
+	outcome_set(ret, OUTCOME_REFUSED, "the VM cannot leave its node: %s", why);
 	return false;
 }
 
@@ -547,7 +548,7 @@ static bool outlast_libvirtd(struct request *request, virConnectPtr conn)
 /* There is no hand-over, so the events of the move are not noted. */
 static void do_postcopy(struct request *request, struct libvirt_connection *link)
 {
-	struct outcome outcome = { OUTCOME_FAILED, "it is being moved or saved already" };
+	struct outcome outcome = { OUTCOME_FAILED, "the VM is already being migrated or saved" };
 	virConnectPtr conn = connect_or_finish(request, link);
 	struct migration move = migration_of(request);
 	struct outcome refusal;
@@ -593,8 +594,8 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	r = begin_move(request, conn, guest_state.paused);
 	if (r < 0) {
 		outcome_set(&outcome, r == -ESRCH ? OUTCOME_ABSENT : OUTCOME_REFUSED, "%s",
-			    r == -ESRCH   ? "it is not here"
-			    : r == -EBUSY ? "it is being moved or saved already"
+			    r == -ESRCH   ? "the VM is not on this node"
+			    : r == -EBUSY ? "the VM is already being migrated or saved"
 					  : strerror(-r));
 		migrate_request_finish(request, link, &outcome);
 		return;
@@ -660,8 +661,8 @@ static void run_hand_over(struct request *request, virConnectPtr conn, struct ou
 		return;
 	if (was_away)
 		outcome_set(ret, OUTCOME_RAN_ON,
-			    "the source was left as it is: libvirtd ended before the move was "
-			    "over, and may have resumed it");
+			    "the source VM was left untouched: libvirtd exited before the "
+			    "migration finished, and may have resumed it");
 	pthread_mutex_lock(&agent->lock);
 	guest->handed_over = false;
 	pthread_mutex_unlock(&agent->lock);
@@ -709,10 +710,11 @@ static void doubt_refusal(struct request *request, virConnectPtr conn, struct ou
 	handed_over = request->guest->handed_over;
 	pthread_mutex_unlock(&agent->lock);
 	if (handed_over)
-		outcome_set(outcome, OUTCOME_TIMEOUT, "the source is ending, but is not gone yet");
+		outcome_set(outcome, OUTCOME_TIMEOUT, "the source QEMU process is still exiting");
 	else if (!heard || virConnectIsAlive(conn) != 1)
 		outcome_set(outcome, OUTCOME_TIMEOUT,
-			    "libvirtd has ended; whether it let the source go on is not known yet");
+			    "libvirtd exited; it is not yet known whether it resumed the source "
+			    "VM");
 }
 
 /* An absent libvirtd cannot be asked, but may not be needed. */
@@ -773,7 +775,7 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 		atomic_store(&request->guest->cancel, true);
 	pthread_mutex_unlock(&request->agent->lock);
 	if (is_overtaken)
-		outcome_set(&outcome, OUTCOME_OK, "the job has ended meanwhile");
+		outcome_set(&outcome, OUTCOME_OK, "the job has already ended");
 	else
 		migrate_abort(conn, request->guest->uuid, &outcome);
 	migrate_request_finish(request, link, &outcome);
@@ -797,7 +799,7 @@ static void give_up_save(void *context)
 {
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
 	_cleanup_(freep) char *text =
-		mem_printf("the save of its memory made no progress for %d minutes: check the "
+		mem_printf("saving the VM's memory made no progress for %d minutes: check the "
 			   "volume that it is written to", SAVE_STALL_MINUTES);
 
 	reply.code = WIRE__AGENT_REPLY__CODE__TIMEOUT;
@@ -840,14 +842,14 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	pthread_mutex_unlock(&agent->lock);
 	if (r < 0) {
 		outcome_set(&outcome, OUTCOME_TIMEOUT,
-			    "it is being moved or saved still; what became of that is not known");
+			    "the VM is still being migrated or saved; the result is not known yet");
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
 	run_save(request, conn, &outcome);
 	if (outcome.code == OUTCOME_OK && ended_otherwise(agent, guest))
 		outcome_set(&outcome, OUTCOME_ABSENT,
-			    "it ended in another way than by being saved");
+			    "the VM stopped without being saved");
 	pthread_mutex_lock(&agent->lock);
 	guest->jobs--;
 	pthread_mutex_unlock(&agent->lock);
@@ -869,8 +871,8 @@ static bool restore_has_data(struct request *request, virConnectPtr conn, struct
 				   false, why, sizeof(why))))
 		return true;
 	outcome_set(ret, OUTCOME_FAILED,
-		    "%.500s; its saved memory needs the old disk by the old name; after a "
-		    "change, use vm start --cold", why);
+		    "%.500s; the saved memory needs the original disk under its original name; if "
+		    "you change the disk, use vm start --cold", why);
 	return false;
 }
 
@@ -892,7 +894,7 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link)
 	}
 	drives_before_restore(conn, request->body, &xml);
 	if (guest_making(request->agent, request->guest) < 0) {
-		outcome_set(&outcome, OUTCOME_FAILED, "libvirt does not say how it is");
+		outcome_set(&outcome, OUTCOME_FAILED, "libvirt did not report the VM's state");
 	} else {
 		saved_memory_restore(conn, request->guest->uuid, ask->path, xml, &outcome);
 		guest_made(request->agent, request->guest);
@@ -912,7 +914,7 @@ void vm_do_drop_image(struct request *request, struct libvirt_connection *link)
 	agent->drops += !busy;
 	pthread_mutex_unlock(&agent->lock);
 	if (busy) {
-		outcome_set(&outcome, OUTCOME_FAILED, "%d removals are under way already",
+		outcome_set(&outcome, OUTCOME_FAILED, "%d removals are already in progress",
 			    DROPS_MAX);
 		migrate_request_finish(request, link, &outcome);
 		return;

@@ -37,7 +37,7 @@ static void say_figures(const struct forecast_input *input, char *ret_text, size
 
 	if (input->dirtied_n && used > 0 && (size_t)used < size)
 		snprintf(ret_text + used, size - (size_t)used,
-			 ", of which the guest changes %s in a second",
+			 ", of which the guest changes %s per second",
 			 text_format_bytes(dirtied, input->dirtied[0].bytes));
 }
 
@@ -68,8 +68,8 @@ static void say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, struct bu
 	uint64_t used, copy_ms = disks_take_ms(ask, bandwidth, &used);
 
 	buf_printf(text,
-		   "about %s for %zu local disk%s with %s, which the other node has room for; then "
-		   "for the memory ", text_format_ms(copy, copy_ms), ask->carry->n_disks,
+		   "about %s for %zu local disk%s (%s; the destination has enough free space); "
+		   "then, for the memory, ", text_format_ms(copy, copy_ms), ask->carry->n_disks,
 		   ask->carry->n_disks == 1 ? "" : "s", text_format_bytes(bytes, used));
 }
 
@@ -87,21 +87,24 @@ static void estimate_describe(const char *name, const struct forecast_input *inp
 	switch (forecast->verdict) {
 	case FORECAST_GOOD:
 	case FORECAST_LONGER_PAUSE:
-		snprintf(ret_text, size, "about %s by %s, and a pause of %s at the end: %s", copy,
+		snprintf(ret_text, size,
+			 "about %s using %s, with a pause of %s at the end: %s", copy,
 			 copy_method_name(how, method),
 			 text_format_ms(pause, forecast_standstill_ms(forecast)), figures);
 		break;
 	case FORECAST_PAUSE_TOO_LONG:
 		snprintf(ret_text, size,
-			 "it needs a pause of %s, more than downtime allows (%s): %s; allow it "
-			 "(clusterctl vm set %s downtime=%" PRIu64 "s), or save and restore it "
-			 "(vm migrate --quick)", pause, text_format_ms(limit, input->blackout_ms),
+			 "the migration needs a pause of %s, more than downtime allows (%s): %s; "
+			 "raise the limit (clusterctl vm set %s downtime=%" PRIu64 "s), or save "
+			 "and restore the VM (vm migrate --quick)",
+			 pause, text_format_ms(limit, input->blackout_ms),
 			 figures, name, forecast->pause_ms / 1000 + 1);
 		break;
 	case FORECAST_TAKES_TOO_LONG:
 		snprintf(ret_text, size,
-			 "it takes about %s, more than migration_timeout allows (%s): %s; allow "
-			 "it (clusterctl vm set %s migration_timeout=%" PRIu64 "m)", copy,
+			 "the migration takes about %s, more than migration_timeout allows (%s): "
+			 "%s; raise the limit (clusterctl vm set %s "
+			 "migration_timeout=%" PRIu64 "m)", copy,
 			 text_format_ms(limit, input->total_ms), figures, name,
 			 forecast->copy_ms / 60000 + 2);
 		break;
@@ -116,7 +119,8 @@ static void say_ways_out(const struct copy_means *means, const struct forecast *
 	char how[COPY_METHOD_NAME_SIZE];
 
 	if (method.cache)
-		buf_printf(text, "by %s, if the guest changes little of each page; otherwise ",
+		buf_printf(text, "using %s, if the guest changes only a small part of each page; "
+			   "otherwise ",
 			   copy_method_name(how, method));
 }
 
@@ -128,9 +132,9 @@ static void say_postcopy(const struct forecast_input *input, struct buf *text)
 
 	if (!input->total_ms || copy_ms <= input->total_ms)
 		buf_printf(text,
-			   "about %s by post-copy: meanwhile the guest is slow, and if either node "
-			   "fails, or their connection, it loses its memory and starts again. "
-			   "Without post-copy ", text_format_ms(copy, copy_ms));
+			   "about %s using post-copy: during that time the guest is slow, and if "
+			   "either node or their connection fails, the VM loses its memory and "
+			   "restarts. Without post-copy, ", text_format_ms(copy, copy_ms));
 }
 
 /* ---------------------------------------------------------------- the outlook */
@@ -266,16 +270,18 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 			  copy_method_choose(&means, input.memory, &ahead), course, sizeof(course));
 	buf_printf(text, "%s", course);
 	if (may_postcopy && !is_hopeless)
-		buf_printf(text, "; if that does not end, by post-copy, in which the failure of "
-				 "either node restarts it");
+		buf_printf(text, "; if that does not converge, post-copy is used, during which a "
+			   "failure of either node restarts the VM");
 	if (is_limited)
-		buf_printf(text, "; it is cancelled before it has sent %d GiB, because the "
-				 "destination's clusterd is older than 0.2.0",
+		buf_printf(text, "; the migration is cancelled before it has sent %d GiB, because "
+			   "the destination's clusterd is older than 0.2.0",
 			   TLS_POLICY_LIMIT_GIB);
 	if (!input.dirtied_n)
-		buf_printf(text, "; how much of it the guest changes could not be measured");
+		buf_printf(text, "; the rate at which the guest changes its memory could not be "
+			   "measured");
 	if (guessed)
-		buf_printf(text, "; how fast the link is, the first migration over it will tell");
+		buf_printf(text,
+			   "; the link speed is a guess until the first migration measures it");
 }
 
 void vm_do_plan(struct request *request, struct libvirt_connection *link)
@@ -289,13 +295,13 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 
 	if (!ask) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED,
-			       "the request does not say how it would be moved", NULL);
+			       "the request does not specify how to migrate the VM", NULL);
 		return;
 	}
 	if (agent_connect(request->agent, link, &conn, why) < 0 ||
 	    connection_domain(conn, request->guest->uuid, &domain) < 0) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,
-			       "libvirt does not say how it is", NULL);
+			       "libvirt did not report the VM's state", NULL);
 		return;
 	}
 	if (!vm_may_leave(request, conn,

@@ -465,7 +465,7 @@ static bool is_able(struct agent *agent, char why[VM_WHY_SIZE])
 	snprintf(why, VM_WHY_SIZE, "%s", agent->why);
 	pthread_mutex_unlock(&agent->lock);
 	if (connected && stuck >= POOL_STUCK_MAX)
-		snprintf(why, VM_WHY_SIZE, "libvirt hung: %u calls have not come back", stuck);
+		snprintf(why, VM_WHY_SIZE, "libvirt hung: %u calls have not returned", stuck);
 	return connected && stuck < POOL_STUCK_MAX;
 }
 

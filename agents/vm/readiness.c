@@ -43,7 +43,7 @@ void vm_do_ready(struct request *request, struct libvirt_connection *link)
 	/* A ping that began late would be taken for a call that hangs. */
 	if (clock_ms() + SPARE_MS > request->job.due_ms) {
 		is_ready = false;
-		snprintf(why, sizeof(why), "others were asked first");
+		snprintf(why, sizeof(why), "the check was delayed by other requests");
 	} else if (ready->address[0]) {
 		r = tcp_probe(ready->address, ready->port, CONNECT_MS);
 		is_ready = r == 0;

@@ -414,7 +414,7 @@ static void tell_unknown(struct agent *agent, struct guest *guest)
 	_cleanup_(wire_freep) Wire__DomainNews *news = guest_news_about(agent, guest);
 
 	news->state = WIRE__DOMAIN_NEWS__STATE__UNKNOWN;
-	wire_set(&news->text, "libvirt hung when it was asked about it");
+	wire_set(&news->text, "libvirt hung when queried about this VM");
 	guest_send_news(agent, news);
 	guest->told = false;
 }

@@ -157,7 +157,7 @@ static const struct handler *find_handler(const Wire__AgentRequest *body)
 
 /* ---------------------------------------------------------------- life of a request */
 
-static const char too_many_hang[] = "libvirt hung: too many calls have not come back";
+static const char too_many_hang[] = "libvirt hung: too many calls have not returned";
 
 static void run_request(struct job *job, struct libvirt_connection *link)
 {
@@ -183,8 +183,7 @@ static void request_is_late(struct job *job)
 	answer_plainly((struct request *)job, WIRE__AGENT_REPLY__CODE__TIMEOUT,
 		       clock_ms() < job->due_ms
 			       ? too_many_hang
-			       : "no result by its deadline; what became of it will be told as "
-				 "news");
+			       : "the request timed out; its result will be reported later");
 }
 
 static void free_request(struct job *job)
@@ -200,14 +199,14 @@ static const char *request_prepare(struct request *request, const struct handler
 	const Wire__DomainRef *ref = request->body->domain;
 
 	if (!handler)
-		return "the agent does not know this request";
+		return "the agent does not support this request";
 	if (!handler->about_domain)
 		return NULL;
 	if (!ref)
-		return "the request names no domain";
+		return "the request specifies no domain";
 	request->guest = guest_of(request->agent, ref);
 	if (!request->guest)
-		return "the domain's uuid is none";
+		return "the domain's UUID is not valid";
 	request->cancels = atomic_fetch_add(&request->guest->cancels, handler->run == vm_do_cancel);
 	return NULL;
 }

@@ -108,14 +108,14 @@ int overlay_check(const char *name, const Wire__Disk *disk, const char *path, ch
 		return 0;
 	if (!name) {
 		snprintf(ret_why, why_size,
-			 "%.200s is older than %.200s, which is built on it, and which a write "
-			 "would damage: add that file instead, or remove it if it is not needed",
+			 "%.200s has a newer overlay, %.200s, which any write to the base image "
+			 "would damage: add the overlay instead, or remove it if it is not needed",
 			 disk->source, newer);
 		return -ESTALE;
 	}
 	snprintf(ret_why, why_size,
-		 "disk %s (%.200s) is older than %.200s, which is built on it, as a snapshot "
-		 "leaves it: the guest wrote there last; to start it from there, name that file in "
-		 "its definition (clusterctl vm edit %s)", disk->target, disk->source, newer, name);
+		 "disk %s (%.200s) has a newer overlay, %.200s, such as a snapshot leaves behind, "
+		 "with the guest's latest data; to start from the overlay, use that file in the "
+		 "definition (clusterctl vm edit %s)", disk->target, disk->source, newer, name);
 	return -ESTALE;
 }

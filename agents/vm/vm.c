@@ -17,7 +17,7 @@ void agent_sent(const struct agent *agent, int r)
 	if (r == 0)
 		return;
 	if (r != -EPIPE)
-		fprintf(stderr, "agent kind=vm ended reason=\"the daemon cannot be told: %s\"\n",
+		fprintf(stderr, "agent kind=vm ended reason=\"cannot report to the daemon: %s\"\n",
 			strerror(-r));
 	_exit(r == -EPIPE ? 0 : 1);
 }
@@ -54,7 +54,8 @@ int agent_connect(struct agent *agent, struct libvirt_connection *link, virConne
 	if (!connected)
 		return -ENOTCONN;
 	if (connection_get(link, ret_conn) < 0) {
-		snprintf(why, VM_WHY_SIZE, "libvirtd does not answer at %.100s: %.150s", agent->uri,
+		snprintf(why, VM_WHY_SIZE,
+			 "libvirtd is not responding at %.100s: %.150s", agent->uri,
 			 connection_error());
 		return -ENOTCONN;
 	}

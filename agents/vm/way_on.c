@@ -114,25 +114,26 @@ static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
 
 	if (is_gone && list->has_only_media)
 		outcome_set(ret, OUTCOME_UNFIT,
-			    "its CD image %.300s is missing, and it has no disk to run from: put "
-			    "the file back", item->name);
+			    "the CD image %.300s is missing, and the VM has no disk to boot from: "
+			    "restore the file", item->name);
 	else if (item->kind == PREREQUISITE_DISK &&
 		 way_holds_deleted(conn, request->guest->uuid, item->name))
 		outcome_set(ret, OUTCOME_UNFIT,
-			    "its disk %s (%.300s) was deleted or replaced, and only the running "
-			    "guest still has the data: copy them out of the guest before you stop "
-			    "it", item->target, item->name);
+			    "disk %s (%.300s) was deleted or replaced, and only the running guest "
+			    "still has the data: copy the data out of the guest before you stop it",
+			    item->target, item->name);
 	else if (lacks < 0)
 		outcome_set(ret, OUTCOME_FAILED,
-			    "its %s %.300s cannot be checked (%s): fix that first", item->role,
+			    "the VM's %s %.300s cannot be checked (%s): fix that first", item->role,
 			    item->name, strerror(-lacks));
 	else if (lacks)
 		outcome_set(ret, OUTCOME_UNFIT,
-			    "its %s %.300s is %s, so the guest could not be %s: %s", item->role,
+			    "the VM's %s %.300s is %s, so the VM could not be %s afterwards: %s",
+			    item->role,
 			    item->name, item->kind == PREREQUISITE_NETWORK ? "down" : "missing",
 			    way >= WAY_START ? "started again" : "restored",
-			    item->kind == PREREQUISITE_MEDIUM ? "put it back, or eject it"
-							      : "put it back first");
+			    item->kind == PREREQUISITE_MEDIUM ? "restore the file, or eject it"
+							      : "make it available first");
 	else
 		return true;
 	return false;
@@ -149,7 +150,7 @@ static bool way_has_obstacle(const char *xml, enum hyperv_obstacle obstacle, str
 {
 	if (hyperv_find_obstacle(xml) != obstacle)
 		return false;
-	outcome_set(ret, OUTCOME_UNFIT, "it is not saved, because %s",
+	outcome_set(ret, OUTCOME_UNFIT, "the VM was not saved, because %s",
 		    hyperv_migration_obstacle(xml));
 	return true;
 }
@@ -160,7 +161,7 @@ static bool way_is_clear(const struct request *request, virConnectPtr conn, cons
 	_cleanup_(domain_prerequisites_free) struct prerequisites list = { 0 };
 
 	if (!way_read_list(xml, &list)) {
-		outcome_set(ret, OUTCOME_FAILED, "its definition cannot be read");
+		outcome_set(ret, OUTCOME_FAILED, "the VM's definition cannot be read");
 		return false;
 	}
 	if (way == WAY_RESTORE && way_has_obstacle(xml, HYPERV_REENLIGHTENED, ret))
@@ -222,8 +223,8 @@ static bool way_libvirt_accepts(virConnectPtr conn, const char *xml, struct outc
 	    code != VIR_ERR_CONFIG_UNSUPPORTED)
 		return true;
 	outcome_set(ret, OUTCOME_UNFIT,
-		    "libvirt refuses the edit that waits for its next start (%.400s): correct it "
-		    "with clusterctl vm edit", connection_error());
+		    "libvirt rejects the edit that is pending for the VM's next start (%.400s): "
+		    "correct it with clusterctl vm edit", connection_error());
 	return false;
 }
 
@@ -236,7 +237,7 @@ static void way_check_start(const struct request *request, virConnectPtr conn, s
 
 	if (domain_for_start(start->xml, strlen(start->xml), ref->vm, ref->generation, ref->name,
 			     start->cpu, &xml) < 0)
-		outcome_set(ret, OUTCOME_UNFIT, "its definition cannot be read");
+		outcome_set(ret, OUTCOME_UNFIT, "the VM's definition cannot be read");
 	else if (way_is_clear(request, conn, buf_str(&xml), WAY_START, ret) &&
 		 (!check->is_edited || way_libvirt_accepts(conn, buf_str(&xml), ret)) &&
 		 !vm_disks_could_start(request, conn, start, ret->text, sizeof(ret->text)))

@@ -382,7 +382,7 @@ static int take_lock(struct volume_agent *agent, uint64_t volume, char why[VOLUM
 	agent->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (agent->lock >= 0)
 		return 0;
-	snprintf(why, VOLUME_WHY_SIZE, "the volume's agent cannot write %s: %s", path,
+	snprintf(why, VOLUME_WHY_SIZE, "the volume agent cannot write %s: %s", path,
 		 strerror(errno));
 	return -EIO;
 }
@@ -396,23 +396,23 @@ static int volume_order_check(struct volume_agent *agent, const Wire__VolumeOrde
 		volume ? agent->options->driver_named(volume->driver) : NULL;
 
 	if (!volume || !volume->id) {
-		snprintf(why, VOLUME_WHY_SIZE, "the order names no volume");
+		snprintf(why, VOLUME_WHY_SIZE, "the request specifies no volume");
 		return -EINVAL;
 	}
 	if (!driver) {
 		snprintf(why, VOLUME_WHY_SIZE,
-			 "this node knows no volume driver '%s': it needs a "
-			 "newer clusterd",
+			 "this node does not support the volume driver '%s': upgrade clusterd on "
+			 "it",
 			 volume->driver);
 		return -EINVAL;
 	}
 	if (agent->order && (agent->spec.id != volume->id || agent->driver != driver)) {
-		snprintf(why, VOLUME_WHY_SIZE, "this agent is for volume %s, a %s",
+		snprintf(why, VOLUME_WHY_SIZE, "this agent serves volume %s (driver %s)",
 			 agent->spec.name, agent->driver->name);
 		return -EINVAL;
 	}
 	if (order->n_cut > RECONCILE_CUT_MAX) {
-		snprintf(why, VOLUME_WHY_SIZE, "the order has more than %d keys to be cut off",
+		snprintf(why, VOLUME_WHY_SIZE, "the request lists more than %d keys to cut off",
 			 RECONCILE_CUT_MAX);
 		return -EINVAL;
 	}
@@ -527,7 +527,7 @@ static void answer_survey(struct volume_agent *agent, uint64_t id, const Wire__S
 static void take_request(struct volume_agent *agent, uint64_t id, Wire__AgentRequest *request)
 {
 	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
-	char why[VOLUME_WHY_SIZE] = "a volume's agent knows no other request than an order";
+	char why[VOLUME_WHY_SIZE] = "the volume agent does not support this request";
 	int r = -EINVAL;
 
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_SURVEY && !agent->order) {

@@ -45,7 +45,7 @@ Wire__Seen *trying_do(const struct lun_place *place, const Wire__Survey *survey)
 
 	seen->subject = WIRE__SURVEY__SUBJECT__DRILL;
 	if (!survey->drill || !survey->node || !*survey->cluster) {
-		wire_set(&seen->why, "the question names no drill, node or cluster");
+		wire_set(&seen->why, "the request lacks a test, node or cluster");
 		return seen;
 	}
 	drill = (struct reservation_test){ .place = place,

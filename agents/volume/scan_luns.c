@@ -59,8 +59,8 @@ static int read_keys(struct lun *lun, const char *cluster, struct found *found)
 		found->content = WIRE__SEEN_LUN__CONTENT__FOREIGN;
 		if (reservation_key_is_test(keys[i], cluster))
 			snprintf(found->what, sizeof(found->what),
-				 "a test has left its keys: clusterctl validate storage --device "
-				 "WWID takes them away");
+				 "a test left its keys behind: remove them with clusterctl "
+				 "validate storage --device WWID");
 		else
 			snprintf(found->what, sizeof(found->what),
 				 "another cluster or program has registered the key 0x%016" PRIx64,
@@ -185,7 +185,7 @@ static void lun_scan_abort(struct look *look, Wire__SeenLun *lun)
 	waitpid(look->pid, NULL, WNOHANG);
 	close(look->answer);
 	look->answer = -1;
-	wire_set(&lun->what, "it does not answer");
+	wire_set(&lun->what, "it is not responding");
 }
 
 static void hear_all(struct look *looks, Wire__Seen *seen, uint64_t end_ms)
@@ -291,7 +291,7 @@ static Wire__SeenLun *lun_describe(const char *root, struct lun_device *device)
 	lun->command_s = read_seconds(root, device->paths[0].name, "device/timeout");
 	read_session(root, device->paths[0].name, lun);
 	if (!device->paths_up)
-		wire_set(&lun->what, "no path to it works");
+		wire_set(&lun->what, "it has no working path");
 	return lun;
 }
 

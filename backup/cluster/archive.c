@@ -155,9 +155,11 @@ static int read_archive(const char *path, size_t kept, struct archive *ret, stru
 	format = json_integer_value(json_object_get(head, "format"));
 	if (format > FORMAT)
 		return backup_fail(why, -EPROTONOSUPPORT,
-				   "%s is of a later version of clusterd: install that", path);
+				   "%s was written by a newer version of clusterd: install that "
+				   "version", path);
 	if (format != FORMAT || !take_head(head, ret))
-		return backup_fail(why, -EBADMSG, "%s is damaged, or no sealed backup of a cluster",
+		return backup_fail(why, -EBADMSG,
+				   "%s is damaged, or is not an encrypted cluster backup",
 				   path);
 	return 0;
 }
@@ -186,13 +188,14 @@ int archive_open(const struct archive *archive, const char *passphrase,
 		r = seal_open(&seal, &label, label.data + label.len, archive->bytes.len - label.len,
 			      &clear);
 	if (r == -EKEYREJECTED)
-		return backup_fail(why, r, "the passphrase does not open %s: give the one that the "
-				   "cluster had at that time", archive->path);
+		return backup_fail(why, r,
+				   "the passphrase does not decrypt %s: use the one that was set "
+				   "when the backup was created", archive->path);
 	if (r < 0)
-		return backup_fail(why, r, "GnuTLS cannot open %s", archive->path);
+		return backup_fail(why, r, "GnuTLS cannot decrypt %s", archive->path);
 	facts = take_line(clear.data, clear.len, &size);
 	if (!json_is_object(facts))
-		return backup_fail(why, -EBADMSG, "%s has contents that are not known here",
+		return backup_fail(why, -EBADMSG, "the contents of %s are in an unknown format",
 				   archive->path);
 	*ret = (struct archive_contents){ .facts = steal_ptr(facts) };
 	buf_append(&ret->records, clear.data + size, clear.len - size);

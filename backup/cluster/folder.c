@@ -76,7 +76,8 @@ int cluster_folder_check_name(const struct archive *archive, struct buf *why)
 	if (!strchr(archive->path, '/') || !moment_of(archive->path, &moment) ||
 	    moment.index == archive->head.index)
 		return 0;
-	return backup_fail(why, -EBADMSG, "%s is another backup than its name says", archive->path);
+	return backup_fail(why, -EBADMSG,
+			   "the backup in %s does not match its file name", archive->path);
 }
 
 /* A VM may be called cluster-something, too, and has no archives. */

@@ -52,8 +52,8 @@ int peer_admit_one_more(const char *path, struct buf *why)
 		return 0;
 	return backup_fail(
 		why, -EMLINK,
-		"%s is at its limit of %d entries, or %d MiB of their records: send less "
-		"often, or keep fewer",
+		"%s has reached its limit of %d entries or %d MiB of metadata: send less often, or "
+		"keep fewer restore points",
 		path, ENTRIES_MAX, RECORDS_BYTES_MAX >> 20);
 }
 
@@ -70,8 +70,8 @@ static int check_owner(const struct peer_visit *visit, const char *vm_path, stru
 	else if (r == 0 && strcmp(buf_str(&owner), own) != 0)
 		return backup_fail(
 			why, -EPERM,
-			"the vault has this uuid from another cluster: if both are yours, "
-			"accept them there under one name");
+			"the vault already has a VM with this UUID from another cluster: if both "
+			"clusters are yours, accept them on the vault under one name");
 	return r < 0 ? backup_fail_at(why, r, path) : 0;
 }
 
@@ -87,8 +87,9 @@ static int check_source(const struct peer_visit *visit, const char *vm_path, str
 	for (size_t i = 0; i < visit->site->n_partners; i++)
 		if (strcmp(replica.key, visit->site->partners[i].key) == 0)
 			return backup_fail(why, -EPERM,
-					   "it gets this VM from another peer: if that has ended, "
-					   "delete %s/" BACKUP_REPLICA_FILE " there", vm_path);
+					   "the other site receives this VM from another peer: if "
+					   "it no longer does, delete %s/" BACKUP_REPLICA_FILE " "
+					   "there", vm_path);
 	return 0;
 }
 
@@ -103,7 +104,8 @@ static int find_directory(struct peer_visit *visit, const char *name, const char
 
 	if (!*store)
 		return backup_fail(why, -ENOENT,
-				   "it has no store for backups, or its node does not reach that");
+				   "the peer has no backup store, or its node cannot reach the "
+				   "store");
 	r = backup_store_check_mounted(store, why);
 	if (r == 0)
 		r = peer_admit_lock(visit, store, true, &lock, why);

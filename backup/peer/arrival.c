@@ -219,7 +219,7 @@ static int put_extent(struct backup_image *image, const struct backup_extent *ex
 	int r = 0;
 
 	if (extent->offset % SECTOR || extent->length % SECTOR)
-		return backup_fail(why, -EILSEQ, "the sender's data are no whole sectors");
+		return backup_fail(why, -EILSEQ, "the sender's data is not aligned to sectors");
 	if (extent->data)
 		r = nbd_pwrite(image->nbd, extent->data, extent->length, extent->offset, 0);
 	else if (extent->length)

@@ -26,7 +26,7 @@ static int ask_next(const struct peer_identity *identity, const struct peer_plac
 	ok = json_object_get(answer, "ok");
 	text = json_string_value(json_object_get(answer, "text"));
 	if (!json_is_true(ok) && !(json_is_false(ok) && text))
-		return backup_fail(why, -EIO, "%s", text ?: "its answer says neither yes nor no");
+		return backup_fail(why, -EIO, "%s", text ?: "the peer's reply is not valid");
 	*ret = steal_ptr(answer);
 	return 0;
 }

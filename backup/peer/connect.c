@@ -82,8 +82,8 @@ static int shake_hands(const struct calling *calling, int fd, struct peer_line *
 		return r;
 	if (strcmp(line->key, calling->place->key) != 0)
 		return backup_fail(why, -EKEYREJECTED,
-				   "it has another key than its token says: check the address, or "
-				   "add the peer with its present token");
+				   "the peer's key does not match its token: check the address, or "
+				   "add the peer with its current token");
 	r = peer_line_hear(line, &welcome, why);
 	if (r < 0)
 		return r;
@@ -92,7 +92,8 @@ static int shake_hands(const struct calling *calling, int fd, struct peer_line *
 				   json_object_get(welcome, "stranger") ? -EKEYREJECTED : -EBUSY,
 				   "%s", json_string_value(json_object_get(welcome, "text")) ?: "");
 	if (json_integer_value(json_object_get(welcome, "protocol")) != PEER_PROTOCOL)
-		return backup_fail(why, -EPROTO, "it has a later protocol: upgrade this site");
+		return backup_fail(why, -EPROTO,
+				   "the peer uses a newer protocol: upgrade this site");
 	line->end_ms = 0;
 	*ret = steal_ptr(line);
 	return 0;
@@ -153,5 +154,5 @@ int peer_connect(const struct peer_identity *identity, const struct peer_place *
 	if (!calling.why.len)
 		return backup_fail(why, -EHOSTUNREACH, "no address is left to try");
 	return backup_fail(why, calling.error, "%s%s", buf_str(&calling.why),
-			   all > 1 ? "; no other address answers" : "");
+			   all > 1 ? "; no other address responds" : "");
 }

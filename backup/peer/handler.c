@@ -59,17 +59,18 @@ json_t *peer_handler_ask(struct peer_visit *visit, const json_t *question, uint6
 	int r;
 
 	if (!input || strlen(input) > PEER_QUESTION_MAX)
-		return peer_refusal("the question is too long");
+		return peer_refusal("the request is too long");
 	r = run_handler(visit, input, timeout_ms, &result);
 	if (r < 0) {
-		text = mem_printf("%s cannot be run there: %s", visit->site->handler, strerror(-r));
+		text = mem_printf("%s cannot be run on the peer: %s",
+				  visit->site->handler, strerror(-r));
 		return peer_refusal(text);
 	}
 	answer = json_loadb(buf_str(&result.output), result.output.len, 0, NULL);
 	if (json_is_boolean(json_object_get(answer, "ok")))
 		return answer;
 	json_decref(answer);
-	text = mem_printf("its clusterctl has given no answer%s%s%s",
+	text = mem_printf("clusterctl on the peer did not reply%s%s%s",
 			  result.timed_out ? " in time" : "", result.errors.len ? ": " : "",
 			  buf_str(&result.errors));
 	answer = peer_refusal(text);

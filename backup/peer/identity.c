@@ -80,12 +80,12 @@ int peer_identity_load(const char *key_file, struct peer_identity *ret, struct b
 	error = n == PEER_SECRET_SIZE ? derive_private(secret, &identity) : 0;
 	explicit_bzero(secret, sizeof(secret));
 	if (n != PEER_SECRET_SIZE)
-		return backup_fail(why, -EINVAL, "the key file %s must have %d bytes", key_file,
+		return backup_fail(why, -EINVAL, "the key file %s must be %d bytes long", key_file,
 				   PEER_SECRET_SIZE);
 	if (error >= 0)
 		error = derive_public(&identity);
 	if (error < 0)
-		return backup_fail(why, -ENOTSUP, "no key pair can be made of %s: %s", key_file,
+		return backup_fail(why, -ENOTSUP, "cannot derive a key pair from %s: %s", key_file,
 				   gnutls_strerror(error));
 	*ret = identity;
 	return 0;

@@ -52,9 +52,9 @@ static int line_fail(struct peer_line *line, int error, struct buf *why)
 {
 	line->error = error;
 	return backup_fail(why, error, "%s",
-			   error == -ETIMEDOUT ? "the other end has not answered in time"
+			   error == -ETIMEDOUT ? "the other end did not respond in time"
 			   : error == -EPROTO  ? "the other end does not speak this protocol"
-					       : "the connection was closed or cut");
+					       : "the connection was closed or lost");
 }
 
 static bool is_overdue(const struct peer_line *line)
@@ -273,7 +273,8 @@ int peer_line_say(struct peer_line *line, const json_t *json, struct buf *why)
 	_cleanup_(freep) char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
 
 	if (!text || strlen(text) > PEER_FRAME_MAX)
-		return backup_fail(why, -EMSGSIZE, "a message is not UTF-8, or beyond %d bytes",
+		return backup_fail(why, -EMSGSIZE,
+				   "a message is not UTF-8, or is longer than %d bytes",
 				   PEER_FRAME_MAX);
 	return peer_line_send(line,
 			      &(struct peer_frame){ PEER_FRAME_JSON, (uint32_t)strlen(text), 0,
@@ -311,7 +312,7 @@ static int refused(const json_t *answer, struct buf *why)
 {
 	return backup_fail(why, -EREMOTE, "%s",
 			   json_string_value(json_object_get(answer, "text"))
-				   ?: "it refuses, and gives no reason");
+				   ?: "the peer refused without giving a reason");
 }
 
 int peer_line_hear_ok(struct peer_line *line, json_t **ret, struct buf *why)

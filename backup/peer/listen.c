@@ -164,7 +164,8 @@ int peer_listen(const struct peer_site *site, int fd, struct buf *why)
 	listener->seats = mmap(NULL, PEER_SEATS * sizeof(struct peer_seat), PROT_READ | PROT_WRITE,
 			       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (listener->seats == MAP_FAILED)
-		return backup_fail(why, -errno, "no memory can be shared: %s", strerror(errno));
+		return backup_fail(why, -errno,
+				   "cannot allocate shared memory: %s", strerror(errno));
 	umask(077);
 	for (;;) {
 		int n = poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, TICK_MS);

@@ -61,7 +61,8 @@ static int ask_handler(struct receipt *receipt, const char *ask, uint64_t timeou
 	if (json_is_true(json_object_get(answer, "ok")))
 		return 0;
 	return backup_fail(why, -ECANCELED, "%s",
-			   json_string_value(json_object_get(answer, "text")) ?: "it refuses");
+			   json_string_value(json_object_get(answer, "text")) ?:
+			   "the peer refused the request");
 }
 
 /* ---------------------------------------------------------------- the offer */
@@ -129,7 +130,7 @@ static int take_offer(struct receipt *receipt, json_t *offer, struct buf *why)
 	json_object_set_new(replica, "key", json_string(visit->partner->key));
 	json_object_set_new(replica, "name", json_string(visit->partner->name));
 	if (backup_replica_parse(replica, &receipt->replica) < 0)
-		return malformed(why, "description of the replica");
+		return malformed(why, "replica description");
 	r = ask_handler(receipt, "may-receive", MAY_MS, why);
 	if (r == 0)
 		r = peer_admit(visit, vm, receipt->uuid, &receipt->vm_path, &receipt->senders_lock,
@@ -198,7 +199,7 @@ static int hear_point(struct receipt *receipt, struct backup_point **ret, struct
 		    0 ||
 	    strcmp(ask, "point") != 0 || !text_valid_name(name, POINT_NAME_MAX) ||
 	    name[strspn(name, "0123456789T-")])
-		return malformed(why, "name of the point");
+		return malformed(why, "restore point name");
 	receipt->name = mem_strdup(name);
 	/* These tell of the sender's own files. */
 	json_object_del(record, "verified");
@@ -207,7 +208,7 @@ static int hear_point(struct receipt *receipt, struct backup_point **ret, struct
 	if (json_dumpb(record, NULL, 0, JSON_COMPACT) > RECORD_BYTES_MAX ||
 	    backup_point_parse(record, ret) < 0 || strcmp((*ret)->uuid, receipt->uuid) != 0 ||
 	    (*ret)->at_ms >= YEAR_10000_MS || !files_are_valid(*ret))
-		return malformed(why, "record of the point");
+		return malformed(why, "restore point record");
 	return 0;
 }
 
@@ -309,14 +310,14 @@ static int take_point(struct receipt *receipt, struct buf *why)
 	/* A site sends only points that it has made, so this may be the sender's own directory. */
 	if (is_there && !*there->from)
 		return backup_fail(why, -EEXIST,
-				   "its store has %s, but has never received it: if both sites use "
-				   "the same store, give each its own; if you have copied it "
-				   "there, make a new backup", receipt->name);
+				   "the peer's backup store already has %s, but never received it: "
+				   "if both sites use the same store, give each its own; if you "
+				   "copied it there, create a new backup", receipt->name);
 	if (is_there && backup_point_seems_good(there))
 		return note_replica(receipt, why);
 	if (lstat(path, &(struct stat){ 0 }) == 0)
 		return backup_fail(why, -EEXIST,
-				   PEER_NAME_TAKEN "%s, which stays: make a new backup",
+				   PEER_NAME_TAKEN "%s, which is kept: create a new backup",
 				   receipt->name);
 	if (!disks_are_valid(receipt, point, &base))
 		return malformed(why, "list of disks");

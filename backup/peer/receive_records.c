@@ -83,14 +83,16 @@ int peer_receive_records(struct peer_visit *visit, json_t *question, struct buf 
 
 	if (visit->site->handler)
 		return backup_fail(why, -EOPNOTSUPP,
-				   "it is a cluster, and only vaults take records");
+				   "the peer is a cluster, and only vaults accept backups of "
+				   "cluster records");
 	if (json_unpack(question, "{ss ss sI ss}", "directory", &wanted, "name", &name, "length",
 			&length, "sha256", &sha256) < 0 ||
 	    !(stem = stem_of(wanted)) || !text_valid_name(name, BACKUP_NAME_MAX))
 		return backup_fail(why, -EINVAL,
 				   "the name of the file or its directory is not valid");
 	if (length < 0 || length > PEER_RECORDS_MAX)
-		return backup_fail(why, -EFBIG, "a file of records has at most %d MiB",
+		return backup_fail(why, -EFBIG,
+				   "a backup of cluster records must not exceed %d MiB",
 				   PEER_RECORDS_MAX >> 20);
 	r = peer_admit(visit, stem, wanted + strlen(stem) + 1, &directory, &lock, why);
 	if (r < 0)
@@ -101,5 +103,6 @@ int peer_receive_records(struct peer_visit *visit, json_t *question, struct buf 
 		return take_file(visit, directory, path, (uint64_t)length, sha256, why);
 	if (r == 0 && strcmp(sum.sha256, sha256) == 0)
 		return say_ok(visit, true, why);
-	return backup_fail(why, -EEXIST, "it has another file with the name %s, which stays", name);
+	return backup_fail(why, -EEXIST,
+			   "the vault already has a different file named %s, which is kept", name);
 }

@@ -32,7 +32,8 @@ int peer_room_new(const char *store, const char *owner, const char *key, uint64_
 				      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
 	if (room == MAP_FAILED)
-		return backup_fail(why, -errno, "no memory can be shared: %s", strerror(errno));
+		return backup_fail(why, -errno,
+				   "cannot allocate shared memory: %s", strerror(errno));
 	*room = (struct peer_room){ store, owner, key, limit_bytes };
 	*ret = room;
 	return 0;
@@ -167,7 +168,7 @@ static int count_and_take(struct peer_room *room, struct peer_usage more, struct
 	room->count_ms = clock_ms() + COUNT_EVERY_MS;
 	if (more.vms && usage.vms >= PEER_ROOM_VMS_MAX)
 		return backup_fail(why, -EMLINK,
-				   "the %s has %d VMs of %s, which is its limit: delete the "
+				   "the %s has reached its limit of %d VMs from %s: delete the "
 				   "directories of former VMs there",
 				   room->key ? "store" : "vault", PEER_ROOM_VMS_MAX, room->owner);
 	if (room->key && usage.bytes + more.bytes > room->limit_bytes)
@@ -178,9 +179,9 @@ static int count_and_take(struct peer_room *room, struct peer_usage more, struct
 				   room->owner, text_format_bytes(limit, room->limit_bytes));
 	if (usage.bytes + more.bytes > room->limit_bytes)
 		return backup_fail(why, -EDQUOT,
-				   "the vault gives %s %s of room, and this does not fit: see "
-				   "clusterd-vault list there, and give more with clusterd-vault "
-				   "setup --room %s=SIZE",
+				   "the vault limits %s to %s, and this backup does not fit: check "
+				   "clusterd-vault list there, and raise the limit with "
+				   "clusterd-vault setup --room %s=SIZE",
 				   room->owner, text_format_bytes(limit, room->limit_bytes),
 				   room->owner);
 	room->added += more.bytes;

@@ -140,7 +140,7 @@ static int make_offer(const struct sending *all, json_t **ret, uint64_t *ret_ans
 								(json_int_t)point->job));
 	}
 	if (!newest)
-		return backup_fail(why, -ENODATA, "%s has no backup that this site has made",
+		return backup_fail(why, -ENODATA, "%s has no backup that was created at this site",
 				   all->vm_path);
 	*ret = json_pack("{ss ss ss sO so}", "ask", "offer", "uuid", all->send->uuid, "vm",
 			 newest->vm, "points", points, "replica",
@@ -292,7 +292,7 @@ static int choose(struct attempt *attempt, struct buf *why)
 
 	attempt->point = newest_point(attempt);
 	if (!attempt->point)
-		return backup_fail(why, -EBADMSG, "all backups in %s are damaged: make a new one",
+		return backup_fail(why, -EBADMSG, "all backups in %s are damaged: create a new one",
 				   attempt->all->vm_path);
 	choose_older(attempt);
 	for (size_t i = catalogue->n; !attempt->base && i-- > 0;)
@@ -453,7 +453,9 @@ static int send_wanted(struct attempt *attempt, json_t *wanted, struct buf *why)
 
 	if (json_unpack(wanted, "{sI sI}", "disk", &disk, "offset", &offset) || disk < 0 ||
 	    (size_t)disk > attempt->point->n_disks || offset < 0 || offset % 512)
-		return backup_fail(why, -EPROTO, "it asks for a part that the point does not have");
+		return backup_fail(why, -EPROTO,
+				   "the peer requested a part that the restore point does not "
+				   "have");
 	r = send_files(attempt, wanted, why);
 	if (r < 0)
 		return r;
@@ -495,7 +497,7 @@ static int try_once(struct sending *all, struct buf *why)
 	hold(&attempt);
 	note_skipped(&attempt);
 	if (attempt.is_older && !all->send->each_backup)
-		return backup_fail(why, -EAGAIN, "it asks for older points again and again");
+		return backup_fail(why, -EAGAIN, "the peer keeps requesting older restore points");
 	all->sent->has_newer = attempt.is_older;
 	return backup_point_open(attempt.point->path, &all->sent->point, why);
 }

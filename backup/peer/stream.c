@@ -124,7 +124,7 @@ int peer_stream_put_file(struct peer_stream *stream, const char *path, struct bu
 
 static int misplaced(struct buf *why)
 {
-	return backup_fail(why, -EILSEQ, "the sender's data are out of order, or out of bounds");
+	return backup_fail(why, -EILSEQ, "the sender's data is out of order or out of bounds");
 }
 
 int peer_stream_get(struct peer_stream *stream, struct backup_extent *ret, struct buf *why)
@@ -148,7 +148,7 @@ int peer_stream_get(struct peer_stream *stream, struct backup_extent *ret, struc
 	}
 	gnutls_hash_output(hash_of(stream), sum);
 	if (memcmp(sum, frame.body, sizeof(sum)) != 0)
-		return backup_fail(why, -EBADMSG, "the data do not match their checksum");
+		return backup_fail(why, -EBADMSG, "the data does not match its checksum");
 	stream->marked = stream->at = frame.offset;
 	*ret = (struct backup_extent){ frame.offset, 0, NULL };
 	return stream->marked == stream->size;

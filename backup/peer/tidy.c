@@ -33,7 +33,7 @@ static void on_removing(void *context, uint64_t bytes)
 	removal->look_ms = clock_ms() + LOOK_EVERY_MS;
 	if (!backup_is_locked(removal->vm_path, BACKUP_TAKEOVER_LOCK))
 		return;
-	peer_visit_log(removal->visit, "has older points that stay during a takeover",
+	peer_visit_log(removal->visit, "has older restore points that are kept during a takeover",
 		       removal->vm_path);
 	_exit(0);
 }
@@ -100,7 +100,7 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 	for (size_t i = 0; i < gone.count; i++) {
 		_cleanup_(freep) char *path = mem_printf("%s/%s", vm_path, gone.items[i]);
 
-		peer_visit_log(visit, "had a point that --keep has removed", path);
+		peer_visit_log(visit, "had a restore point removed by --keep", path);
 	}
 	return r;
 }
@@ -128,7 +128,7 @@ void peer_tidy(struct peer_visit *visit, const char *vm_path, const char *name, 
 	if (r == 0 && visit->site->handler)
 		r = remove_older(visit, vm_path, keep, unchecked, &why);
 	if (r < 0 && r != -EBUSY)
-		peer_visit_log(visit, "has older points that were not checked or removed",
+		peer_visit_log(visit, "has older restore points that were not checked or removed",
 			       buf_str(&why));
 }
 

@@ -61,8 +61,9 @@ static bool welcome(struct peer_visit *visit)
 	while (i < site->n_partners && strcmp(site->partners[i].key, visit->line->key) != 0)
 		i++;
 	if (i == site->n_partners) {
-		answer = peer_refusal(site->handler ? "it does not know this cluster: type there "
-						      "what clusterctl peer token prints here"
+		answer = peer_refusal(site->handler ? "the peer does not know this cluster: run "
+						      "clusterctl peer token here, then run the "
+						      "command that it prints on the peer"
 						    : "the vault does not accept this cluster: run "
 						      "clusterd-vault setup --accept there");
 		json_object_set_new(answer, "stranger", json_true());
@@ -70,7 +71,7 @@ static bool welcome(struct peer_visit *visit)
 						   PEER_SEAT_PARTNER + i)) {
 		return false;
 	} else if (count_visits(visit, false) > VISITS_MAX) {
-		answer = peer_refusal("it has too many connections of this cluster");
+		answer = peer_refusal("the peer has too many connections from this cluster");
 	} else {
 		visit->partner = &site->partners[i];
 		answer = json_pack("{sb si}", "ok", true, "protocol", PEER_PROTOCOL);
@@ -82,7 +83,8 @@ static int use_store(struct peer_visit *visit, struct buf *why)
 {
 	visit->seat->uses_store = true;
 	if (count_visits(visit, true) > STORE_VISITS_MAX)
-		return backup_fail(why, -EBUSY, "it works on %d transfers of this cluster already",
+		return backup_fail(why, -EBUSY,
+				   "the peer is already handling %d transfers from this cluster",
 				   STORE_VISITS_MAX);
 	return 0;
 }
@@ -103,8 +105,9 @@ static int answer_question(struct peer_visit *visit, json_t *question, struct bu
 			answer = peer_handler_ask(visit, question, passed_on[i].timeout_ms);
 	if (!answer)
 		return backup_fail(why, -EOPNOTSUPP, "%s",
-				   visit->site->handler ? "it does not know that question"
-							: "it is a vault, and only takes backups");
+				   visit->site->handler ? "the peer does not support this request"
+							: "the peer is a vault, and only accepts "
+							  "backups");
 	/* No refusal may follow: the handler has acted, whatever becomes of its answer. */
 	peer_line_say(visit->line, answer, why);
 	return 0;

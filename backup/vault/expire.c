@@ -55,7 +55,7 @@ static int expire_points(const char *vm_path, uint64_t limit_ms, bool has_lock, 
 	r = backup_remove_batch(&catalogue, candidates, NULL, why);
 	backup_catalogue_gone(&catalogue, &gone);
 	for (size_t i = 0; i < gone.count; i++)
-		fprintf(stderr, "%s/%s has expired, and is removed\n", vm_path, gone.items[i]);
+		fprintf(stderr, "%s/%s has expired and was removed\n", vm_path, gone.items[i]);
 	return r;
 }
 
@@ -101,7 +101,7 @@ static void expire_records(const char *directory, uint64_t limit_ms)
 		_cleanup_(freep) char *path = mem_printf("%s/%s", directory, names.items[i]);
 
 		if (arrival_of(directory, names.items[i]) < last_ms && unlink(path) == 0)
-			fprintf(stderr, "%s has expired, and is removed\n", path);
+			fprintf(stderr, "%s has expired and was removed\n", path);
 	}
 }
 
@@ -113,14 +113,14 @@ void vault_expire(const char *store, uint32_t days, uint64_t now_ms)
 	uint64_t today = now_ms / DAY_MS, limit_ms = today > days ? (today - days) * DAY_MS : 0;
 
 	if (backup_store_list(store, &vms, &why) < 0)
-		fprintf(stderr, "old points were not removed: %s\n", buf_str(&why));
+		fprintf(stderr, "old restore points were not removed: %s\n", buf_str(&why));
 	for (size_t i = 0; i < vms.n; i++) {
 		int r;
 
 		buf_reset(&why);
 		r = expire_vm(vms.items[i].path, limit_ms, &why);
 		if (r < 0 && r != -EBUSY)
-			fprintf(stderr, "old points of %s were not removed: %s\n",
+			fprintf(stderr, "old restore points of %s were not removed: %s\n",
 				vms.items[i].name, buf_str(&why));
 		if (!strncmp(vms.items[i].name, PEER_RECORDS_PREFIX, strlen(PEER_RECORDS_PREFIX)))
 			expire_records(vms.items[i].path, limit_ms);

@@ -22,20 +22,18 @@
 enum { EXPIRE_EVERY_MS = 3600 * 1000 };
 
 static const char usage[] =
-	"usage: clusterd-vault [--config DIR] COMMAND\n"
-	"\n"
-	"  setup OPTION...          set the vault up, or change what the options name\n"
-	"    --directory DIR        keep the backups there\n"
-	"    --days N               hold each for so long after the next one has come\n"
-	"    --accept NAME=TOKEN    take backups of that cluster (clusterctl peer token)\n"
-	"    --forget NAME          take no more of that cluster; its backups stay\n"
-	"    --room NAME=SIZE       let that cluster keep at most so much (default: all)\n"
+	"usage: clusterd-vault [--config DIR] COMMAND\n\n"
+	"  setup OPTION...          set up the vault, or change the given settings\n"
+	"    --directory DIR        store the backups in this directory\n"
+	"    --days N               keep each backup N days after the next one arrives\n"
+	"    --accept NAME=TOKEN    accept a cluster's backups (clusterctl peer token)\n"
+	"    --forget NAME          stop accepting a cluster; its backups are kept\n"
+	"    --room NAME=SIZE       limit the space a cluster may use (default: all)\n"
 	"    --port N               listen on this TCP port (default: 16524)\n"
 	"    --address IP           listen only on this address (default: all)\n"
-	"  show                     the settings, and the line that adds it to a cluster\n"
-	"  list                     what has arrived and when, and the room it takes\n"
-	"  serve                    take backups; clusterd-vault.service runs this\n"
-	"\n"
+	"  show                     show settings and how to add the vault to a cluster\n"
+	"  list                     list what has arrived, when, and the space it uses\n"
+	"  serve                    receive backups; clusterd-vault.service runs this\n\n"
 	"  clusterd-vault setup --directory /srv/vault --days 30 --accept paris=TOKEN\n";
 
 static int start_expiring(const struct vault_settings *settings, int listener, struct buf *why)
@@ -44,7 +42,7 @@ static int start_expiring(const struct vault_settings *settings, int listener, s
 
 	if (pid != 0)
 		return pid > 0 ? 0
-			       : backup_fail(why, -errno, "no process can be started: %s",
+			       : backup_fail(why, -errno, "cannot start a process: %s",
 					     strerror(errno));
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	close(listener);
@@ -117,8 +115,9 @@ static int run_command(const char *folder, int argc, char **argv, struct buf *wh
 		if (strcmp(argv[0], commands[i].word) == 0)
 			return vault_settings_read(folder, &settings, why)
 				       ?: commands[i].run(folder, &settings, why);
-	return backup_fail(why, -EINVAL, "give setup with its options, show, list or serve: see "
-					 "clusterd-vault --help");
+	return backup_fail(why, -EINVAL,
+			   "the command must be setup (with options), show, list or serve: see "
+			   "clusterd-vault --help");
 }
 
 int main(int argc, char **argv)

@@ -62,14 +62,14 @@ static const char *accept_cluster(struct setup *setup, const char *value)
 	int r;
 
 	if (!strchr(value, '=') || !text_valid_name(name, VAULT_NAME_MAX))
-		return "give NAME=TOKEN, as clusterctl peer token prints them in the cluster";
+		return "specify NAME=TOKEN, as printed by clusterctl peer token on the cluster";
 	r = peer_token_read(strchr(value, '=') + 1, &token);
 	if (r < 0)
-		return r == -EBADMSG ? "a character of the token is wrong: copy it again"
-				     : "that is no token of this version: clusterctl peer token "
-				       "prints one in the cluster";
+		return r == -EBADMSG ? "the token contains a wrong character: copy it again"
+				     : "that is not a valid token for this version: run clusterctl "
+				       "peer token on the cluster to get one";
 	if (token.is_vault)
-		return "that is the token of a vault, and only clusters send backups";
+		return "that token belongs to a vault, and only clusters send backups";
 	forget(settings, token.key);
 	if (settings->n_clusters == VAULT_CLUSTERS_MAX)
 		return "a vault accepts at most 64 tokens";
@@ -86,9 +86,9 @@ static const char *limit_room(struct vault_settings *settings, const char *value
 
 	if (strcmp(size, "all") != 0 &&
 	    (text_parse_size(size, &bytes) < 0 || bytes < VAULT_ROOM_MIN || bytes > VAULT_ROOM_MAX))
-		return "give NAME=SIZE with at least 1M, such as paris=2T, or NAME=all";
+		return "specify NAME=SIZE with at least 1M, such as paris=2T, or NAME=all";
 	if (!vault_settings_find(settings, name))
-		return "no cluster has that name here: give --accept before it";
+		return "the vault knows no cluster with that name: put --accept before this option";
 	settings->rooms = settings->rooms ?: json_object();
 	if (bytes)
 		json_object_set_new(settings->rooms, name, json_integer((json_int_t)bytes));
@@ -108,23 +108,23 @@ static const char *take_option(struct setup *setup, const char *option, const ch
 	if (strcmp(option, "--room") == 0)
 		return limit_room(settings, value);
 	if (strcmp(option, "--forget") == 0)
-		return forget(settings, value) ? NULL : "no cluster has that name here";
+		return forget(settings, value) ? NULL : "the vault knows no cluster with that name";
 	if (strcmp(option, "--directory") == 0) {
 		if (value[0] != '/')
-			return "give an absolute path";
+			return "specify an absolute path";
 		settings->directory = value;
 	} else if (strcmp(option, "--days") == 0) {
 		if (text_parse_uint(value, 1, VAULT_DAYS_MAX, &number) < 0)
-			return "give a number from 1 to 36500";
+			return "specify a number from 1 to 36500";
 		settings->days = (uint32_t)number;
 	} else if (strcmp(option, "--port") == 0) {
 		if (text_parse_uint(value, 1024, UINT16_MAX, &number) < 0)
-			return "give a number from 1024 to 65535";
+			return "specify a number from 1024 to 65535";
 		settings->port = (uint16_t)number;
 	} else if (strcmp(option, "--address") == 0) {
 		if (strcmp(value, "all") != 0 && inet_pton(AF_INET, value, &ip) != 1 &&
 		    inet_pton(AF_INET6, value, &ip) != 1)
-			return "give an IP address of this machine, or all";
+			return "specify an IP address of this machine, or all";
 		settings->address = strcmp(value, "all") ? value : NULL;
 	} else {
 		return "setup has no such option: see clusterd-vault --help";
@@ -139,7 +139,7 @@ static int take_options(struct setup *setup, int argc, char **argv, struct buf *
 		const char *value = strchr(argv[i], '='), *flaw;
 
 		value = value ? value + 1 : argv[++i];
-		flaw = value ? take_option(setup, option, value) : "it needs a value";
+		flaw = value ? take_option(setup, option, value) : "this option needs a value";
 		if (flaw)
 			return backup_fail(why, -EINVAL, "%s: %s", option, flaw);
 	}
@@ -152,7 +152,7 @@ static int take_options(struct setup *setup, int argc, char **argv, struct buf *
 
 static int fail_making(struct buf *why, int error, const char *path)
 {
-	return backup_fail(why, error, "%s cannot be made: %s%s", path, strerror(-error),
+	return backup_fail(why, error, "%s cannot be created: %s%s", path, strerror(-error),
 			   error == -EACCES ? "; run this as root" : "");
 }
 
@@ -195,7 +195,8 @@ static int make_store(const char *directory, struct buf *why)
 	if (r == 0 && access(mark, F_OK) < 0) {
 		if (names.count > 1 || (names.count && strcmp(names.items[0], "lost+found") != 0))
 			return backup_fail(why, -ENOTEMPTY,
-					   "%s has other files: give a new or empty directory",
+					   "%s contains other files: specify a new or empty "
+					   "directory",
 					   directory);
 		r = backup_file_write(mark, "", 0);
 	}
@@ -219,8 +220,9 @@ static int check_reach(const char *directory, struct buf *why)
 	for (size_t i = 0; i < ARRAY_SIZE(barred); i++)
 		if (strncmp(path, barred[i], strlen(barred[i])) == 0)
 			return backup_fail(why, -EINVAL,
-					   "--directory: the service cannot write below %s: give "
-					   "another one, such as /srv/vault", barred[i]);
+					   "--directory: the service cannot write under %s: "
+					   "specify another directory, such as /srv/vault",
+					   barred[i]);
 	return 0;
 }
 
@@ -247,7 +249,7 @@ int vault_setup(const char *folder, int argc, char **argv, struct buf *why)
 		r = vault_settings_write(folder, &setup.settings, why);
 	if (r < 0)
 		return r;
-	printf("Start it with these settings:\n\n"
+	printf("To start the vault with these settings, run:\n\n"
 	       "    systemctl enable clusterd-vault && systemctl restart clusterd-vault\n\n");
 	return vault_show(folder, &setup.settings, why);
 }
@@ -304,7 +306,8 @@ int vault_show(const char *folder, const struct vault_settings *settings, struct
 	}
 	if (!settings->n_clusters)
 		printf("accepts    no cluster yet: clusterd-vault setup --accept NAME=TOKEN\n");
-	printf("\nType this in each of these clusters:\n\n"
+	printf("\n"
+	       "Run this on each of these clusters:\n\n"
 	       "    clusterctl peer add %s %s --token %s\n",
 	       text_valid_name(host.nodename, VAULT_NAME_MAX) ? host.nodename : "vault",
 	       addresses.len ? buf_str(&addresses) : "ADDRESS", text);

@@ -47,7 +47,7 @@ static void choose_newest(const struct stored_vms *vms, struct choice *choice)
 		const struct backup_point *point = backup_catalogue_newest(&vm->catalogue);
 
 		for (size_t i = 0; i < vm->catalogue.n && vm->catalogue.points[i]->flaw; i++)
-			ctl_say("Warning: %s is passed over, and may be newer: %s",
+			ctl_say("Warning: skipping restore point %s, which may be newer: %s",
 				vm->catalogue.points[i]->name, vm->catalogue.points[i]->flaw);
 		if (point && (!choice->point || point->at_ms > choice->point->at_ms))
 			*choice = (struct choice){ vm, point, 1 };
@@ -59,8 +59,9 @@ static bool refuse_for_trouble(struct stored_vms *vms, struct ctl_error *ret_err
 	if (!stored_vms_take_trouble(vms, ret_error))
 		return false;
 	if (vms->n)
-		ctl_say("The point may be in a store that cannot be read; --from %s chooses among "
-			"the others.", vms->items[0].path);
+		ctl_say("The restore point may be in a backup store that cannot be read; use "
+			"--from %s to choose from the readable restore points.",
+			vms->items[0].path);
 	return true;
 }
 
@@ -71,7 +72,8 @@ bool choose_point(struct stored_vms *vms, const char *typed, const struct stored
 
 	if (typed && (!*typed || (vms->only && strncmp(vms->only, typed, strlen(typed)) != 0))) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "'%s' is not the name of %s",
-					    typed, vms->only ? "the point of --from" : "a point");
+					    typed, vms->only ? "the restore point given with --from"
+							     : "a point");
 		return false;
 	}
 	typed = vms->only ? vms->only : typed;
@@ -86,12 +88,14 @@ bool choose_point(struct stored_vms *vms, const char *typed, const struct stored
 	else if (!choice.n && !vms->only)
 		choose_named(vms, typed, false, &choice);
 	if (choice.n > 1)
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "'%s' may mean %zu points: %s%s",
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "'%s' matches %zu restore points: %s%s",
 					    typed, choice.n, buf_str(&choice.names),
 					    choice.n > NAMED_MAX ? ", …" : "");
 	else if (!choice.n)
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s has no point %s: "
-					    "clusterctl vm backup list %s shows its points",
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+					    "%s has no restore point %s: run clusterctl vm backup "
+					    "list %s to see its restore points",
 					    vms->items[0].name, typed ? typed : "that can be read",
 					    vms->items[0].name);
 	if (choice.n != 1)
@@ -120,8 +124,9 @@ bool find_point(struct ctl *ctl, const struct find_query *query, struct found_po
 	int r;
 
 	if (!query->name && !query->from) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "name a VM; clusterctl vm "
-					    "backup list shows those that have backups");
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "specify a VM; clusterctl vm backup list shows the VMs "
+					    "that have backups");
 		return false;
 	}
 	if (!find_vms(ctl, query, &vms, ret_error) ||
@@ -137,8 +142,9 @@ bool find_point(struct ctl *ctl, const struct find_query *query, struct found_po
 	ret->name = mem_strdup(name_for(query, vm, ret->point));
 	if (strcmp(ret->point->uuid, vm->uuid) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s lies among the points of %s, but "
-				    "is one of %s (%s): move it to that VM's directory",
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "%s is stored with the restore points of %s, but belongs to %s "
+				    "(%s): move it to that VM's directory",
 				    ret->point->path, vm->name, ret->point->vm, ret->point->uuid);
 	return false;
 }

@@ -164,7 +164,8 @@ static bool take_store(struct search *search, const char *store, const char *pat
 	bool has_it;
 
 	if (r == -ENOENT)
-		buf_append_str(&why, ": mount the store, or name another with --from DIRECTORY");
+		buf_append_str(&why, ": mount the backup store, or specify another one with --from "
+			       "DIRECTORY");
 	if (r < 0) {
 		note_trouble(search, store_error(r, &why));
 		return true;
@@ -210,8 +211,9 @@ static void search_volume(struct search *search, const json_t *volume)
 		take_store(search, name, path);
 	else
 		note_trouble(search, ctl_error_make(EXIT_FAILED, "not-ready",
-						    "the store %s is not mounted here: clusterctl "
-						    "volume show %s says why", name, name));
+						    "backup store %s is not mounted on this node: "
+						    "run clusterctl volume show %s to see why",
+						    name, name));
 }
 
 static bool search_cluster(struct search *search, struct ctl_error *ret_error)
@@ -228,9 +230,10 @@ static bool search_cluster(struct search *search, struct ctl_error *ret_error)
 		}
 	if (!has_store)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "there is no volume for backups: clusterctl volume add "
-					    "NAME nfs:SERVER:/EXPORT --for backups adds one, and "
-					    "--from DIR reads a store that is mounted here");
+					    "there is no volume for backups: add one with "
+					    "clusterctl volume add NAME nfs:SERVER:/EXPORT --for "
+					    "backups, or use --from DIR to read a backup store "
+					    "that is mounted on this node");
 	return has_store;
 }
 
@@ -338,7 +341,7 @@ bool find_vms(struct ctl *ctl, const struct find_query *query, struct stored_vms
 	if (!stored_vms_take_trouble(ret, ret_error))
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "there is no backup of '%s'%s%s: clusterctl vm backup "
-					    "list shows all", query->name,
+					    "list shows all backups", query->name,
 					    query->from ? " in " : "",
 					    query->from ? query->from : "");
 	return false;
@@ -356,9 +359,11 @@ bool stored_vms_are_one(const struct stored_vms *vms, struct ctl_error *ret_erro
 	}
 	if (are_one)
 		return true;
-	*ret_error = vms->n ? ctl_error_make(EXIT_USAGE, "invalid", "several VMs may be meant; "
-					     "name one, by its uuid if need be: %s",
+	*ret_error = vms->n ? ctl_error_make(EXIT_USAGE, "invalid",
+					     "several VMs match; specify one, by its UUID if "
+					     "necessary: %s",
 					     buf_str(&names))
-			    : ctl_error_make(EXIT_NO_SUCH, "no-such", "there is no backup there");
+			    : ctl_error_make(EXIT_NO_SUCH, "no-such",
+					     "no backup was found in that location");
 	return false;
 }

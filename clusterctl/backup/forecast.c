@@ -59,11 +59,12 @@ static void say_unkept(const json_t *vm, const struct argv *names, bool is_plan)
 	bool has_peers = json_array_size(json_object_get(json_object_get(vm, "site"), "replicas"));
 
 	ctl_say("After this backup of %s, backup_keep=%s %s remove these restore points%s%s: %s. "
-		"clusterctl vm set %s backup_keep=... keeps more.",
+		"To keep more, run clusterctl vm set %s backup_keep=...",
 		field_text(vm, "name"), field_text(json_object_get(vm, "backup"), "keep"),
 		is_plan ? "would" : "will", has_peers ? ", unless a peer still needs them" : "",
 		field_true(vm, "pending_restart")
-			? " (complete ones stay if the pending edit keeps a disk out of the backup)"
+			? " (complete restore points are kept if the pending edit excludes a disk "
+			  "from the backup)"
 			: "",
 		text, field_text(vm, "name"));
 }

@@ -64,7 +64,7 @@ int guest_mount_check_directory(const char *typed, char **ret_directory, struct 
 		entries++;
 	closedir(directory);
 	if (entries > 2 || keeper_of(path)) {
-		buf_printf(why, "%s is not empty, and a mount would hide what it has", typed);
+		buf_printf(why, "%s is not empty, and a mount would hide its contents", typed);
 		return -ENOTEMPTY;
 	}
 	*ret_directory = steal_ptr(path);
@@ -129,14 +129,16 @@ static void keep_mounted(const struct guest_mount *mount, struct buf *why)
 	}
 	list = text_join((const char *const *)found.items, found.count, ", ");
 	if (found.count && mount->filesystem)
-		buf_printf(why, "%s cannot be mounted; the disks have %s", mount->filesystem, list);
+		buf_printf(why,
+			   "%s cannot be mounted; the disks contain %s", mount->filesystem, list);
 	else if (found.count)
-		buf_printf(why, "the disks have no single system; choose with --filesystem: %s",
+		buf_printf(why, "the disks contain no operating system, or more than one; choose a "
+			   "file system with --filesystem: %s",
 			   list);
 	else if (strstr(buf_str(&errors), NO_FILESYSTEM))
-		buf_append_str(why, "the disks have no file system that libguestfs knows");
+		buf_append_str(why, "the disks contain no file system that libguestfs recognizes");
 	else
-		buf_printf(why, "guestmount has failed (libguestfs-test-tool says more): %.*s",
+		buf_printf(why, "guestmount failed (run libguestfs-test-tool for details): %.*s",
 			   (int)strcspn(buf_str(&errors), "\n"), buf_str(&errors));
 }
 
@@ -169,7 +171,7 @@ static int wait_for_mount(const char *directory, pid_t keeper, int report, struc
 			char text[4096] = "";
 
 			buf_append_str(why, read(report, text, sizeof(text) - 1) > 0
-						    ? text : "guestmount has ended");
+						    ? text : "guestmount exited");
 			return -EIO;
 		}
 		if (subprocess_interrupted()) {
@@ -197,7 +199,7 @@ int guest_mount_begin(const struct guest_mount *mount, struct buf *why)
 	close(report[1]);
 	subprocess_hold_signals();
 	if (r < 0)
-		buf_printf(why, "no process can be started: %s", strerror(-r));
+		buf_printf(why, "cannot start a process: %s", strerror(-r));
 	else
 		r = wait_for_mount(mount->directory, keeper, report[0], why);
 	if (r < 0 && keeper > 0) {
@@ -234,7 +236,8 @@ int guest_mount_end(const char *typed, struct buf *why)
 	end.fd = (int)syscall(SYS_pidfd_open, keeper, 0);
 	r = umount2(directory, UMOUNT_NOFOLLOW) < 0 ? -errno : 0;
 	if (r == -EBUSY)
-		buf_printf(why, "%s is in use: leave it in every shell and program", typed);
+		buf_printf(why, "%s is in use: leave the directory in every shell, and close the "
+			   "programs that use it", typed);
 	else if (r < 0)
 		buf_printf(why, "%s cannot be unmounted: %s", typed, strerror(-r));
 	else if (end.fd >= 0)

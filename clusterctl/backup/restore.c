@@ -76,7 +76,7 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 
 	job_begin(restore->import.ctl, restore->import.name ?: point->vm);
 	job_step(reading.total, "verifying checksums");
-	ctl_say("Checking the sums of %s", point->name);
+	ctl_say("Verifying the checksums of %s", point->name);
 	r = target ? check_one_disk(point, target, &reading, &progress, &why) : 0;
 	/* Only the check of the whole point looks for the newest good one. */
 	if (!target || r == -EBADMSG) {
@@ -95,8 +95,9 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 	if (restore->is_damaged && !cli_has(restore->import.call, "from"))
 		store_tell_bad_point(restore->import.ctl, point, NULL, buf_str(&why));
 	if (restore->is_damaged && point->n_disks)
-		buf_printf(&why, ". To save what can still be read of a disk, unchecked: qemu-img "
-			   "convert --salvage -f qcow2 -O raw %s/%s" BACKUP_IMAGE_ENDING " FILE",
+		buf_printf(&why, ". To salvage the readable part of a disk without verification, "
+			   "run: qemu-img convert --salvage -f qcow2 -O raw "
+			   "%s/%s" BACKUP_IMAGE_ENDING " FILE",
 			   point->path, target ?: point->disks[0].target);
 	if (r < 0)
 		*ret_error = store_error(r, &why);
@@ -137,7 +138,8 @@ static int take_disk(struct restore *restore, const struct backup_disk *disk, st
 	int r;
 
 	if (restore->disks_n == IMPORT_DISKS_MAX)
-		return backup_fail(why, -E2BIG, "a restore takes at most %d disks: use --disk",
+		return backup_fail(why, -E2BIG,
+				   "at most %d disks can be restored at a time: use --disk",
 				   IMPORT_DISKS_MAX);
 	r = backup_chain_read(restore->found.point, disk->target, &chain, why);
 	if (r < 0)
@@ -198,7 +200,8 @@ bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error)
 	if (!seed_is_asked(&import->seed))
 		return true;
 	file = restore->seed = &restore->files[restore->files_n++];
-	file->copy = (struct import_copy){ .what = mem_strdup("new seed"), .format = "raw" };
+	file->copy = (struct import_copy){ .what = mem_strdup("new cloud-init seed"),
+							      .format = "raw" };
 	if (!restore_place(restore, file, restore->files[0].path, SEED_STEM, ret_error) ||
 	    !seed_attach(&import->seed, import->name, file->path, &import->xml, ret_error))
 		return false;
@@ -222,7 +225,8 @@ static int take_other_files(struct restore *restore, struct buf *why)
 	int r = read_own_file(restore, BACKUP_DEFINITION, DOMAIN_XML_MAX, &xml, why);
 
 	if (r == 0 && !wire_text_ok(buf_str(&xml), xml.len, true))
-		r = backup_fail(why, -EBADMSG, BACKUP_DEFINITION " of %s is no text", point->name);
+		r = backup_fail(why, -EBADMSG, BACKUP_DEFINITION " of %s is not a text file",
+				point->name);
 	if (r == 0 && backup_point_file(point, BACKUP_TPM))
 		r = read_own_file(restore, BACKUP_TPM, TPM_STATE_MAX, &restore->tpm, why);
 	if (r < 0)
@@ -278,7 +282,7 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 	if (backup_point_is_partial(point))
 		ctl_say("Warning: this restore point lacks a disk, because a pending edit removed "
 			"or replaced that disk, or the guest ejected it. clusterctl vm backup list "
-			"%s shows which points are not partial.", restore->found.name);
+			"%s shows which restore points are not partial.", restore->found.name);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		if (!target || strcmp(point->disks[i].target, target) == 0)
 			r = take_disk(restore, &point->disks[i], &why);

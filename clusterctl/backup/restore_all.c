@@ -130,7 +130,7 @@ static void restore_newest_good(struct campaign *campaign, const char *name, con
 {
 	_cleanup_(freep) size_t *left = mem_new_array(size_t, campaign->stored.n + 1);
 	const char *remark = has_unreadable_point(&campaign->stored, uuid)
-				     ? "a point that cannot be read may be newer" : "";
+				     ? "an unreadable restore point may be newer" : "";
 	const bool is_plan = cli_has(campaign->ctl->call, "plan");
 	const struct backup_point *point, *begun = point_begun(campaign, uuid);
 
@@ -142,7 +142,8 @@ static void restore_newest_good(struct campaign *campaign, const char *name, con
 		int exit;
 
 		if (begun && strcmp(point->name, begun->name) != 0) {
-			remark = "an interrupted restore has chosen it, and not a newer point";
+			remark = "an interrupted restore chose this restore point, so a newer one "
+				 "is not used";
 			continue;
 		}
 		exit = restore_point(campaign->ctl, point, &is_damaged, &answer);
@@ -156,10 +157,12 @@ static void restore_newest_good(struct campaign *campaign, const char *name, con
 			campaign->exit = exit == EXIT_UNKNOWN ? exit : EXIT_FAILED;
 			return;
 		}
-		remark = "a newer point is damaged";
+		remark = "a newer restore point is damaged";
 	}
 	add_row(campaign, name, "no-point", NULL,
-		*remark ? "all its points are damaged" : "the store has no backup of it");
+		*remark ? "all its restore points are damaged"
+			: "the backup store has no backup of this "
+							 "VM");
 	campaign->exit = EXIT_FAILED;
 }
 
@@ -250,17 +253,18 @@ static const char *why_left_out(const struct campaign *campaign, const struct st
 	const enum sender sender = sender_of(campaign, vm);
 
 	if (sender == SENDER_OTHER)
-		return "it is not on record, and another cluster has sent its points";
+		return "it is not in the cluster's records, and its restore points came from "
+		       "another cluster";
 	if (sender == SENDER_UNKNOWN && store_is_shared(campaign, vm))
-		return "it may be of another cluster that uses this store; vm backup restore NAME "
-		       "brings it back";
+		return "it may belong to another cluster that uses this backup store; to restore "
+		       "it, run vm backup restore NAME";
 	if (campaign->restored_ms && ms > campaign->restored_ms)
-		return "it was backed up after this cluster was restored: it was removed since, or "
-		       "another cluster runs it";
+		return "it was backed up after this cluster was restored: either it has since been "
+		       "removed, or another cluster is running it";
 	if (ms && ms < campaign->records_ms)
-		return "it was removed from the cluster; vm backup restore NAME brings it back";
+		return "it was removed from the cluster; to restore it, run vm backup restore NAME";
 	if (has_later_namesake(&campaign->stored, vm))
-		return "a later VM has its name";
+		return "a newer VM has the same name";
 	return NULL;
 }
 
@@ -332,7 +336,8 @@ int restore_all(struct ctl *ctl, const struct cli_call *call)
 	static const char *const columns[] = { "VM", "RESULT", "AS OF", "DETAIL", NULL };
 	static const struct show_list list = {
 		.columns = columns, .row = row_of_result, .undated = true,
-		.empty = "No VM waits for its disks, and the cluster has all VMs of the store.",
+		.empty = "No VM is waiting for its disks, and all VMs in the backup store already "
+			 "exist in the cluster.",
 	};
 	_cleanup_(campaign_free) struct campaign campaign = { ctl, .rows = json_array() };
 	struct find_query query = find_query_of(call);
@@ -350,8 +355,9 @@ int restore_all(struct ctl *ctl, const struct cli_call *call)
 	    stored_vms_take_trouble(&campaign.stored, &error))
 		return ctl_fail(ctl, &error);
 	if (!campaign.stored.n || campaign.stored.only) {
-		error = ctl_error_make(EXIT_NO_SUCH, "no-such", "no store with backups of VMs is "
-				       "there: name it with --from DIR");
+		error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+				       "no backup store with VM backups was found: specify one "
+				       "with --from DIR");
 		return ctl_fail(ctl, &error);
 	}
 	if (!old_cluster_has_ended(&campaign, &error))

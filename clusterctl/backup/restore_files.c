@@ -18,7 +18,7 @@
 #include "process/clock.h"
 
 const char restore_old_guest[] =
-	"The guest may have an old clock, and an old machine password in its Windows domain.";
+	"The guest's clock, and its machine password in a Windows domain, may be out of date.";
 
 /* ---- where to ---- */
 
@@ -41,7 +41,7 @@ static const json_t *volume_asked_for(const struct import *import, const char *n
 		if (!field_true(volume, "for_backups"))
 			return volume;
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the volume %s is for backups, and holds no VMs", name);
+					    "volume %s is for backups and cannot hold VMs", name);
 		return NULL;
 	}
 	*ret_error = ctl_error_no_such(name, "there is no volume '%s'", name);
@@ -70,11 +70,11 @@ static const json_t *volume_by_default(const struct import *import, const char *
 	if (n == 1 || n_with_files == 1)
 		return n == 1 ? last : with_files;
 	*ret_error = n ? ctl_error_make(EXIT_USAGE, "invalid",
-					"%s was on no volume of this cluster: say with "
-					"--volume where the disks go to: %s", what, buf_str(&names))
+					"%s was not on a volume of this cluster: choose a volume "
+					"for the disks with --volume: %s", what, buf_str(&names))
 		       : ctl_error_make(EXIT_FAILED, "not-ready",
-					"the cluster has no volume that the disks could "
-					"go to: clusterctl volume add adds one");
+					"the cluster has no volume that can hold the disks: add "
+					"one with clusterctl volume add");
 	return NULL;
 }
 
@@ -111,7 +111,7 @@ static const json_t *volume_with_files(const struct import *import, const char *
 		if (volume_takes_files(volume))
 			return volume;
 	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-				    "%s in a file, and no volume has files: add one that does "
+				    "%s in a file, but no volume can hold files: add one that can "
 				    "(dir:, nfs: or a LUN with GFS2)", needs_file);
 	return NULL;
 }
@@ -151,13 +151,14 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 	if (volume_disk_is_for(volume) && file == restore_variables(restore))
 		volume = volume_with_files(import, uefi_needs_file, ret_error);
 	else if (volume_disk_is_for(volume) && file == restore->seed)
-		volume = volume_with_files(import, "cloud-init has its seed", ret_error);
+		volume = volume_with_files(import, "cloud-init keeps its seed", ret_error);
 	if (!volume)
 		return false;
 	if (!new_disk_volume_is_mounted(volume)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "the volume %s is not mounted here: restore on a node "
-					    "that has it, or choose another with --volume",
+					    "volume %s is not mounted on this node: restore on a "
+					    "node that has it mounted, or choose another volume "
+					    "with --volume",
 					    field_text(volume, "name"));
 		return false;
 	}
@@ -288,8 +289,9 @@ bool restore_give_up(struct restore *restore, int exit)
 	}
 	for (size_t i = 0; i < restore->files_n; i++)
 		if (restore->files[i].has_landed)
-			ctl_say("%s stays, for the cluster may use it. If clusterctl vm disk list "
-				"shows the old disks or none, delete it and repeat the command.",
+			ctl_say("%s was kept, because the cluster may be using it. If clusterctl "
+				"vm disk list shows the old disks or none, delete it and repeat "
+				"the command.",
 				restore->files[i].path);
 	return false;
 }
@@ -331,9 +333,9 @@ bool restore_old_file_is_needed(const struct restore *restore, const char *path)
 	const char *user = other_vm_with(restore, path);
 
 	if (clone)
-		ctl_say("%s must stay: %s is built on it", path, clone);
+		ctl_say("Do not delete %s: %s is based on it", path, clone);
 	else if (user)
-		ctl_say("%s must stay: %s uses it", path, user);
+		ctl_say("Do not delete %s: %s uses it", path, user);
 	return clone || user;
 }
 

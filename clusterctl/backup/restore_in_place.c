@@ -68,21 +68,24 @@ static bool vm_is_at_rest(const json_t *vm, struct ctl_error *ret_error)
 
 	if (*field_text(vm, "image"))
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-					    "%s has saved memory, which fits only its present "
-					    "disks: start and stop it first, or use --as NAME",
+					    "%s has saved memory that is only valid with its "
+					    "current disks: start and stop the VM first, or use "
+					    "--as NAME",
 					    name);
 	else if (!field_is(vm, "wanted", "stopped") ||
 		 json_array_size(json_object_get(vm, "maybe")))
-		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s is not stopped: "
-					    "clusterctl vm stop %s first, or use --as NAME", name,
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+					    "%s is not stopped: run clusterctl vm stop %s first, "
+					    "or use --as NAME", name,
 					    name);
 	else if (json_is_object(json_object_get(json_object_get(vm, "backup"), "job")) ||
 		 json_is_object(json_object_get(vm, "disk_move")))
-		*ret_error = ctl_error_make(EXIT_FAILED, "busy", "%s is being backed up, or a disk "
-					    "of it is being moved: wait for the end of that", name);
+		*ret_error = ctl_error_make(EXIT_FAILED, "busy",
+					    "%s is being backed up, or one of its disks is being "
+					    "moved: wait until that has finished", name);
 	else if (json_array_size(json_object_get(vm, "snapshots")))
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-					    "%s has snapshots, which are parts of its present "
+					    "%s has snapshots, which are part of its current "
 					    "disks: remove them first (clusterctl vm snapshot list "
 					    "%s), or use --as NAME", name, name);
 	else
@@ -107,8 +110,9 @@ static bool find_vm(struct in_place *place, struct ctl_error *ret_error)
 	if (import->name)
 		return ask_resting_vm(import->ctl, import->name, &place->vm, ret_error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the cluster has no VM with the uuid %s, which %s had: leave "
-				    "--in-place out to bring it back", restore->found.point->uuid,
+				    "the cluster has no VM with UUID %s, the UUID of %s in the "
+				    "backup: omit --in-place to recreate the VM",
+				    restore->found.point->uuid,
 				    restore->found.name);
 	return false;
 }
@@ -197,8 +201,9 @@ static bool aim_at_own_disk(struct in_place *place, struct restore_file *file,
 	if (!own && !was_in_point(place, there)) {
 		if (*then->source && !point->from[0])
 			add_note(place,
-				 json_sprintf("Its disk %s was %s then, and is %s today. If that "
-					      "is another disk, use --disk %s --to FILE instead.",
+				 json_sprintf("Disk %s was %s at the time of the backup, and is "
+					      "now %s. If that is a different disk, use --disk %s "
+					      "--to FILE instead.",
 					      then->target, then->source,
 					      field_text(there, "source"), then->target));
 		return true;
@@ -206,15 +211,17 @@ static bool aim_at_own_disk(struct in_place *place, struct restore_file *file,
 	target = own ? mem_strdup(field_text(own, "target"))
 		     : find_free_target(place, then->target);
 	if (!target) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is another disk today, and "
-					    "no target is free: use --disk %s --to FILE",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "%s is now a different disk, and no other disk target "
+					    "is free: use --disk %s --to FILE",
 					    then->target, then->target);
 		return false;
 	}
-	add_note(place, own ? json_sprintf("The disk %s of the point is %s today, and is restored "
-					   "there.", then->target, target)
-			    : json_sprintf("The disk %s of the point comes back as %s, because %s "
-					   "is another disk today.", then->target, target,
+	add_note(place, own ? json_sprintf("Disk %s of the restore point is now attached as %s, "
+					   "and will be restored there.", then->target, target)
+			    : json_sprintf("Disk %s of the restore point will be restored as %s, "
+					   "because %s is now a different disk.",
+					   then->target, target,
 					   then->target));
 	free(file->copy.what);
 	file->copy.what = target;
@@ -255,8 +262,9 @@ static bool replace_disk(struct in_place *place, struct foreign *foreign, struct
 	target = file->copy.what;
 	disk = present_disk(place, target);
 	if (field_true(disk, "cdrom") || field_true(disk, "shareable")) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is %s today: restore that "
-					    "disk with --to FILE, and the others with --disk",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "%s is now %s: restore that disk with --to FILE, and "
+					    "the others with --disk",
 					    target, field_true(disk, "cdrom") ? "a CD drive"
 									      : "shared");
 		return false;
@@ -361,8 +369,9 @@ static json_t *in_place_steps(const struct in_place *place)
 	size_t i;
 
 	json_array_append_new(steps,
-			      json_sprintf("%s goes back to %s with %s%s, and no longer sees what "
-					   "it has written there since. The old images stay.",
+			      json_sprintf("%s will be rolled back to %s (%s%s), and will no "
+					   "longer see the data written there since. The old "
+					   "images are kept.",
 					   restore->import.name,
 					   show_time(time, (json_int_t)restore->found.point->at_ms),
 					   restore->disks_n == 1 ? restore->files[0].copy.what
@@ -372,7 +381,7 @@ static json_t *in_place_steps(const struct in_place *place)
 	json_array_foreach(present_disks(place), i, disk)
 		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&
 		    !restore_disk(restore, field_text(disk, "target")))
-			json_array_append_new(steps, json_sprintf("Its disk %s stays as it is.",
+			json_array_append_new(steps, json_sprintf("Disk %s is left unchanged.",
 								  field_text(disk, "target")));
 	json_array_append_new(steps, json_string(restore_old_guest));
 	return steps;
@@ -401,7 +410,7 @@ static bool put_tpm_back(struct in_place *place)
 	if (before)
 		json_array_append_new(place->old_files, json_string(before));
 	if (r < 0)
-		ctl_say("Warning: the disks are restored, but the TPM stays as it is: %s: %s",
+		ctl_say("Warning: the disks were restored, but the TPM state was not: %s: %s",
 			place->tpm, strerror(-r));
 	return r == 0;
 }
@@ -409,7 +418,8 @@ static bool put_tpm_back(struct in_place *place)
 static int in_place_conclude(const struct in_place *place, json_t *verdict, json_t *steps)
 {
 	const struct import *import = &place->restore->import;
-	const struct change change = { .name = import->name, .done = "%s is restored, and is off" };
+	const struct change change = { .name = import->name, .done = "%s was restored and is "
+		"powered off" };
 	_cleanup_(freep) char *old = show_texts(place->old_files);
 	const json_t *path, *lvm = NULL;
 	size_t i;
@@ -420,12 +430,12 @@ static int in_place_conclude(const struct in_place *place, json_t *verdict, json
 	json_object_set(verdict, "steps", steps);
 	exit = change_finish(import->ctl, verdict, &change);
 	if (*old)
-		ctl_say("Its old files stay until you delete them: %s", old);
+		ctl_say("Its old files are kept until you delete them: %s", old);
 	json_array_foreach(place->old_files, i, path) {
 		const char *name = volume_disk_name(import->volumes, json_string_value(path), &lvm);
 
 		if (name)
-			ctl_say("clusterctl volume set %s drop=%s deletes that disk",
+			ctl_say("To delete that disk, run clusterctl volume set %s drop=%s",
 				field_text(lvm, "name"), name);
 	}
 	return exit;
@@ -460,8 +470,8 @@ static int switch_disks_and_tpm(struct in_place *place, json_t *steps)
 	if (!send_edit(place, false, &verdict, &error)) {
 		exit = ctl_fail(restore->import.ctl, &error);
 		if (!restore_give_up(restore, exit) && place->tpm)
-			ctl_say("Warning: the TPM is not restored, and the disks may be: repeat "
-				"the command in any case before you start %s.",
+			ctl_say("Warning: the disks may have been restored, but the TPM state was "
+				"not: repeat the command before you start %s.",
 				restore->import.name);
 		return exit;
 	}
@@ -487,8 +497,8 @@ static int in_place_switch(struct in_place *place, json_t *steps)
 	if (!place->tpm)
 		return switch_disks_and_tpm(place, steps);
 	/* No signal parts the two steps. For SIGKILL and a node's death, words have to do. */
-	ctl_say("%s gets the disks now, and then the TPM. If this command dies here, repeat it "
-		"before you start the VM.", restore->import.name);
+	ctl_say("Restoring the disks of %s, then its TPM state. If this command is interrupted "
+		"now, repeat it before you start the VM.", restore->import.name);
 	sigemptyset(&held);
 	for (size_t i = 0; i < ARRAY_SIZE(ending); i++)
 		sigaddset(&held, ending[i]);

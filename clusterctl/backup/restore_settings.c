@@ -55,9 +55,10 @@ json_t *restore_settings_choose(const json_t *settings, bool is_copy, bool is_fo
 								 value));
 	}
 	if (left.len)
-		ctl_say(is_copy ? "- these settings stay with the original:%s"
-				: "- it is not backed up until vm set says so, for the store is no "
-				  "volume of this cluster; it had%s",
+		ctl_say(is_copy ? "- these settings are not copied from the original VM:%s"
+				: "- its backups are off until you enable them with vm set, "
+				  "because the backup store is not a volume of this cluster; its "
+				  "settings were%s",
 			buf_str(&left));
 	return changes;
 }
@@ -161,7 +162,7 @@ json_t *restore_settings_apply(struct ctl *ctl, const char *vm, const json_t *ch
 				  error.exit == EXIT_USAGE;
 		}
 		ctl_say("Warning: %s=%s %s: %s", key, value,
-			answers ? "is not set" : "may not be set", error.text);
+			answers ? "was not set" : "may not have been set", error.text);
 		json_array_append_new(unset, json_sprintf("%s=%s", key, value));
 	}
 	ctl_error_free(&error);

@@ -16,8 +16,9 @@
 static bool refuse_file(const char *path, int error, struct ctl_error *ret_error)
 {
 	*ret_error = error == EEXIST
-			     ? ctl_error_make(EXIT_FAILED, "exists", "%s is there already, and a "
-					      "restore replaces nothing: choose a new file", path)
+			     ? ctl_error_make(EXIT_FAILED, "exists",
+					      "%s already exists, and a restore never overwrites a "
+					      "file: choose a new file name", path)
 			     : ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
 					      strerror(error));
 	return false;

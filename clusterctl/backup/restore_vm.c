@@ -37,8 +37,8 @@ static bool refuse_definition(const struct restore *restore, const char *why,
 			      struct ctl_error *ret_error)
 {
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the definition in %s is not taken: %s; --disk TARGET --to "
-				    "FILE restores a disk without it",
+				    "the definition in %s was rejected: %s; to restore a disk "
+				    "without the definition, use --disk TARGET --to FILE",
 				    restore->found.point->name, why);
 	return false;
 }
@@ -54,22 +54,24 @@ static bool choose_name(struct restore *restore, struct ctl_error *ret_error)
 	size_t i;
 
 	if (itself && !is_copy(restore)) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "exists", "%s exists: use --as NAME for a "
-					    "second one, or --in-place", itself);
+		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
+					    "%s already exists: use --as NAME to restore it as a "
+					    "second VM, or use --in-place", itself);
 		return false;
 	}
 	if (!text_valid_name(name, WIRE_NAME_MAX)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the name '%s' is not good here: give --as 1 to %d "
-					    "letters, digits, '.', '_' and '-', a letter or digit "
-					    "first", name, WIRE_NAME_MAX);
+					    "'%s' is not a valid VM name: use --as with 1 to %d "
+					    "letters, digits, '.', '_' and '-', starting with a "
+					    "letter or digit", name, WIRE_NAME_MAX);
 		return false;
 	}
 	json_array_foreach(import->vms, i, vm)
 		if (field_is(vm, "name", name)) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-						    "another VM is called %s: give --as another "
-						    "name, or rename that VM", name);
+						    "another VM is already named %s: choose a "
+						    "different name with --as, or rename that VM",
+						    name);
 			return false;
 		}
 	import->name = name;
@@ -84,14 +86,14 @@ static const char *why_disk_is_left(const struct restore *restore, const Wire__D
 	const struct import_target *home = &restore->import.home;
 
 	if (domain_disk_is_written(disk) && is_copy(restore))
-		return "the point has no copy of it, and the original may write to it";
+		return "the restore point has no copy of it, and the original VM may write to it";
 	if (domain_disk_is_seed(disk) && seed_is_asked(&restore->import.seed))
-		return "--cloud-init makes a new seed";
+		return "--cloud-init creates a new seed";
 	if (!domain_disk_has_path(disk))
 		return NULL;
 	if (!domain_path_on_volume(disk->source, home->volumes, home->volumes_n, NULL))
-		return "it lies on no volume";
-	return access(disk->source, F_OK) < 0 && errno == ENOENT ? "it is not there any more"
+		return "it is not on a volume";
+	return access(disk->source, F_OK) < 0 && errno == ENOENT ? "it no longer exists"
 								 : NULL;
 }
 
@@ -104,7 +106,8 @@ static void settle_other_disk(const struct restore *restore, struct foreign *for
 		ctl_say("- %s (%s) is left out: %s", disk->source, disk->target, why);
 		domain_import_drop_disk(foreign, disk->target);
 	} else if (*disk->source) {
-		ctl_say("%s: %s, as it is today: the point has no copy of it", disk->target,
+		ctl_say("%s: %s is used in its current state, because the restore point has no "
+			"copy of it", disk->target,
 			disk->source);
 	}
 }
@@ -120,7 +123,8 @@ static bool take_disk(struct restore *restore, struct foreign *foreign, const Wi
 		return true;
 	}
 	if (file->path)
-		return refuse_definition(restore, "two of its disks have one target", ret_error);
+		return refuse_definition(restore,
+					 "two of its disks have the same target", ret_error);
 	if (domain_import_check_copy(foreign, disk->target, file->copy.format, &said) < 0)
 		return refuse_definition(restore, buf_str(&said), ret_error);
 	if (!restore_place(restore, file, disk->source, disk->target, ret_error))
@@ -146,8 +150,8 @@ static bool take_variables(struct restore *restore, struct foreign *foreign, cha
 			return false;
 		*ret_path = mem_strdup(file->path);
 	} else {
-		ctl_say("- the point has no variables for its UEFI firmware: if it does not find "
-			"its system, choose the boot loader once in the firmware's menu");
+		ctl_say("- the restore point has no UEFI variables: if the VM does not boot, "
+			"select the boot loader once in the firmware menu");
 		*ret_path = restore_place_new_variables(restore, ret_error);
 		if (!*ret_path)
 			return false;
@@ -166,7 +170,8 @@ static bool take_files(struct restore *restore, struct foreign *foreign,
 			return false;
 	for (size_t i = 0; i < restore->disks_n; i++)
 		if (!restore->files[i].path)
-			return refuse_definition(restore, "it lacks a disk that the point has",
+			return refuse_definition(restore,
+						 "it lacks one of the restore point's disks",
 						 ret_error);
 	return take_variables(restore, foreign, ret_variables, ret_error);
 }
@@ -185,10 +190,10 @@ static void warn_of_networks(const struct import *import, const struct foreign *
 	while (import_knows_nodes(import) && domain_import_next_nic(foreign, &at, &nic))
 		if ((strcmp(nic.kind, "bridge") == 0 || strcmp(nic.kind, "network") == 0) &&
 		    !import_has_network(import, nic.kind, nic.source))
-			ctl_say("Warning: no node has the %s %s, so it cannot start yet: "
-				"clusterctl vm nic set %s%s bridge=BRIDGE chooses another%s",
+			ctl_say("Warning: no node has the %s %s, so the VM cannot start yet: "
+				"choose another with clusterctl vm nic set %s%s bridge=BRIDGE%s",
 				nic.kind, nic.source, import->name, cards > 1 ? " MAC" : "",
-				cards > 1 ? ", and clusterctl vm nic list shows the MAC" : "");
+				cards > 1 ? "; clusterctl vm nic list shows the MAC address" : "");
 }
 
 static bool mac_is_taken(const void *vms, const char *mac)
@@ -236,9 +241,9 @@ bool restore_offer_trust(const struct restore *restore, struct ctl_error *error)
 	if (!restore->is_of_peer || strcmp(error->code, "invalid") != 0)
 		return false;
 	longer = ctl_error_make(error->exit, "invalid",
-				"%s. If you trust its definition, this command at the receiving "
-				"site restores it as another VM: clusterctl vm backup restore %s "
-				"%s --from %s --volume %s --as NAME --trust",
+				"%s. If you trust its definition, restore it as a separate VM by "
+				"running this at the receiving site: clusterctl vm backup restore "
+				"%s %s --from %s --volume %s --as NAME --trust",
 				error->text, point->uuid, point->name,
 				cli_value(restore->import.call, "from"),
 				cli_value(restore->import.call, "volume"));
@@ -269,11 +274,13 @@ static bool admit_definition(struct restore *restore, const char *variables, con
 	if (!admission_run(&restore->import, &admission, ret_error))
 		return restore_offer_trust(restore, ret_error);
 	if (domain_has_open_screen(restore->import.xml))
-		ctl_say("Warning: its display has a port and no password, because a restore point "
-			"holds none: clusterctl vm edit %s sets one", restore->import.name);
+		ctl_say("Warning: the VM's display listens on a port without a password, because "
+			"restore points do not store it: set one with clusterctl vm edit %s",
+			restore->import.name);
 	else if (strstr(restore->import.xml, "<graphics") &&
 		 !strstr(restore->import.xml, " passwd="))
-		ctl_say("- its display has no password: a restore point holds none");
+		ctl_say("- its display has no password, because restore points do not store "
+			"display passwords");
 	return true;
 }
 
@@ -330,7 +337,7 @@ bool restore_put_tpm(const struct restore *restore, char **ret_copy, struct ctl_
 		return true;
 	r = restore_tpm_put(directory, &restore->tpm, ret_copy, &before);
 	if (r < 0)
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not restored: %s: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot restore %s: %s: %s",
 					    restore->import.name, directory, strerror(-r));
 	return r == 0;
 }
@@ -338,7 +345,8 @@ bool restore_put_tpm(const struct restore *restore, char **ret_copy, struct ctl_
 void restore_say_lost_tpm(const struct restore *restore)
 {
 	if (!restore->tpm.len && !is_copy(restore) && strstr(restore->import.xml, "<tpm"))
-		ctl_say("- the point has no state of its TPM: have the recovery key at hand");
+		ctl_say("- the restore point has no TPM state: have the guest's recovery key "
+			"ready");
 }
 
 /* A guest that cloud-init has set up finds its network card by the MAC address of that time. */
@@ -347,12 +355,12 @@ static void say_addresses(const struct restore *restore)
 	if (!is_copy(restore) || seed_is_asked(&restore->import.seed))
 		return;
 	if (restore->seed && strstr(restore->import.xml, "<interface"))
-		ctl_say("Its guest has the host name of %s, and may have no network: cloud-init "
-			"ties IP addresses to MAC addresses, and those are new. To set it up with "
-			"its own name and addresses, restore it with --cloud-init ip=...",
+		ctl_say("The guest has the same host name as %s, and may have no network: "
+			"cloud-init ties IP addresses to MAC addresses, which have changed. To "
+			"give it its own name and addresses, restore it with --cloud-init ip=...",
 			restore->found.name);
 	else
-		ctl_say("Its guest has the host name and the IP addresses of %s.",
+		ctl_say("The guest has the same host name and IP addresses as %s.",
 			restore->found.name);
 }
 
@@ -381,7 +389,7 @@ static int add_restored(struct restore *restore, const char *trial, json_t *more
 	if (added) {
 		json_object_set_new(answer, "not_set",
 				    restore_settings_apply(import->ctl, import->name, changes));
-		ctl_say("%s is restored from %s, and is off. %s", import->name,
+		ctl_say("%s was restored from %s and is powered off. %s", import->name,
 			restore->found.point->name, restore_old_guest);
 		say_addresses(restore);
 	} else if (!is_plan) {
@@ -410,8 +418,9 @@ static void say_replicas(const struct restore *restore)
 		}
 	json_object_foreach(restore->settings, key, item)
 		if (strncmp(key, start, strlen(start)) == 0)
-			ctl_say("- it had a replica at %s, and has none now: clusterctl replica "
-				"add %s --to %s", key + strlen(start), name, key + strlen(start));
+			ctl_say("- its replication to %s was not restored: to set it up again, run "
+				"clusterctl replica add %s --to %s",
+				key + strlen(start), name, key + strlen(start));
 }
 
 int restore_as_vm(struct restore *restore)

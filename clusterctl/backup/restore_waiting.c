@@ -86,17 +86,20 @@ static bool disks_are_lost(const json_t *vm, struct ctl_error *ret_error)
 		if (!left)
 			return true;
 		if (strcmp(left, field_text(disk, "source")) != 0)
-			buf_printf(&merged, ". Its record names %s, which is gone: before a start, "
-				   "give %s the image %s by vm edit", field_text(disk, "source"),
+			buf_printf(&merged,
+				   ". Its definition refers to %s, which no longer exists: before "
+				   "starting the VM, use vm edit to point %s to the image %s",
+				   field_text(disk, "source"),
 				   field_text(disk, "target"), left);
 		has_any = true;
 	}
 	if (has_any)
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "the disks of %s are there, and may be newer than its "
-					    "backups: if it runs nowhere, clusterctl vm set %s "
-					    "managed=yes goes on with them, and after that vm "
-					    "backup restore %s --in-place replaces them%s", name,
+					    "the disks of %s still exist and may be newer than its "
+					    "backups. If the VM is not running anywhere, run "
+					    "clusterctl vm set %s managed=yes to use them; you can "
+					    "then replace them with vm backup restore %s "
+					    "--in-place%s", name,
 					    name, name, buf_str(&merged));
 	return !has_any;
 }
@@ -111,8 +114,9 @@ bool restore_old_cluster_has_ended(const json_t *vm, const struct backup_point *
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 				    "%s was backed up after this cluster was restored at %s, so "
-				    "another cluster runs it: switch that off. Then, or if a clock "
-				    "was wrong, name the point: clusterctl vm backup restore %s %s",
+				    "another cluster is running it: power that cluster off. After "
+				    "that, or if a clock was wrong, specify the restore point: "
+				    "clusterctl vm backup restore %s %s",
 				    field_text(vm, "name"),
 				    show_time(time, field_number(vm, "since_ms")),
 				    field_text(vm, "name"), point->name);
@@ -156,8 +160,9 @@ static void name_leftovers(const struct restore *restore, const struct restore_f
 
 		if (access(path, F_OK) < 0)
 			return;
-		ctl_say("Warning: an interrupted restore has left %s: delete it when %s is "
-			"restored, or now if the volume lacks room", path, restore->import.name);
+		ctl_say("Warning: an interrupted restore left %s behind: delete it once %s is "
+			"restored, or now if the volume is low on free space",
+			path, restore->import.name);
 	}
 }
 
@@ -189,10 +194,12 @@ static int manage_again(const struct restore *restore)
 				  "vm_set", "name", import->name, "changes", "key", "managed",
 				  "value", "yes"),
 			&verdict, &error)) {
-		ctl_say("%s has its disks: the same command ends its restore", import->name);
+		ctl_say("The disks of %s are restored: repeat the command to finish the restore",
+			import->name);
 		return ctl_fail(import->ctl, &error);
 	}
-	ctl_say("%s is restored from %s, and is off. %s", import->name, restore->found.point->name,
+	ctl_say("%s was restored from %s and is powered off. %s",
+		import->name, restore->found.point->name,
 		restore_old_guest);
 	return EXIT_OK;
 }
@@ -259,7 +266,8 @@ int restore_waiting_vm(struct restore *restore)
 	make_mark(vm, restore->found.point, restore->mark);
 	is_copied = restore_vm_has_point(vm, restore->found.point);
 	if (is_copied)
-		ctl_say("%s has its disks from an interrupted restore", import->name);
+		ctl_say("The disks of %s were already copied by an interrupted restore",
+			import->name);
 	else if (!prepare_point(restore, vm, &error) ||
 		 (cli_has(import->call, "plan") && !restore_check_space(restore, &error)))
 		return ctl_fail(import->ctl, &error);

@@ -80,9 +80,9 @@ bool store_answers(const char *path, struct ctl_error *ret_error)
 		*ret_error = error_of_silence(path, FIRST_ANSWER_S);
 	else if (r == -EACCES)
 		*ret_error = ctl_error_make(EXIT_DENIED, "denied", "%s: %s; %s", path, strerror(-r),
-					    geteuid() ? "backups hold secrets, so only root reads "
-							"them"
-						      : "its server must let root in "
+					    geteuid() ? "backups contain secrets, so only root can "
+							"read them"
+						      : "the file server must allow root access "
 							"(no_root_squash)");
 	else if (r < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready", "%s: %s", path, strerror(-r));

@@ -32,7 +32,7 @@ void trial_result_free(struct trial_result *result)
 
 static void give_up(int signal)
 {
-	static const char text[] = "clusterctl: libvirt of this node does not answer\n";
+	static const char text[] = "clusterctl: libvirt on this node is not responding\n";
 
 	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
 	_exit(EXIT_UNKNOWN);
@@ -144,9 +144,10 @@ static int look_at_guest(virDomainPtr domain, struct buf *why)
 	if (virDomainGetState(domain, &state, &reason, 0) < 0)
 		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN
 			       ? 0
-			       : libvirt_failed("libvirt does not tell how the guest is", why);
+			       : libvirt_failed("cannot get the guest's state from libvirt", why);
 	if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR) {
-		buf_append_str(why, "the store could not be read, or the overlay not be written");
+		buf_append_str(why, "the backup store could not be read, or the overlay could not "
+			       "be written");
 		return -EIO;
 	}
 	return state != VIR_DOMAIN_SHUTOFF && state != VIR_DOMAIN_CRASHED;
@@ -192,7 +193,7 @@ static int boot(const struct trial *trial, struct trial_files *files, virConnect
 		return r;
 	domain = virDomainCreateXML(connection, buf_str(&xml), VIR_DOMAIN_START_AUTODESTROY);
 	if (!domain)
-		return libvirt_failed("libvirt does not start it here", why);
+		return libvirt_failed("libvirt cannot start the guest on this node", why);
 	r = watch(domain, trial->timeout_ms, result, why);
 	virDomainFree(domain);
 	return r;

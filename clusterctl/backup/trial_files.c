@@ -89,7 +89,8 @@ int trial_files_open(struct trial_files **ret, struct buf *why)
 		return cannot("opened", TRIAL_DIRECTORY, why);
 	if (flock(lock, LOCK_EX | LOCK_NB) < 0) {
 		close(lock);
-		buf_append_str(why, "this node boots another backup; wait, or use another node");
+		buf_append_str(why, "this node is already test-booting another backup; wait, or "
+			       "use another node");
 		return -EBUSY;
 	}
 	remove_copies();
@@ -116,11 +117,11 @@ int trial_files_copy(const char *from, const char *to, struct buf *why)
 	int r = backup_file_read(from, (size_t)COPY_MAX_MIB << 20, &content);
 
 	if (r == -EFBIG)
-		return backup_fail(why, r, "%s has more than %d MiB", from, COPY_MAX_MIB);
+		return backup_fail(why, r, "%s is larger than %d MiB", from, COPY_MAX_MIB);
 	if (r < 0)
 		return backup_fail(why, r, "%s cannot be read: %s", from, strerror(-r));
 	r = backup_file_write(to, buf_str(&content), content.len);
-	return r < 0 ? backup_fail(why, r, "%s cannot be made: %s", to, strerror(-r)) : 0;
+	return r < 0 ? backup_fail(why, r, "cannot create %s: %s", to, strerror(-r)) : 0;
 }
 
 int trial_files_copy_tpm(const char *from, struct buf *why)
@@ -136,10 +137,10 @@ static int explain_server(struct server *server, struct buf *why)
 	struct run_result result = { 0 };
 
 	run_finish(steal_ptr(server->process), NULL, 0, 1, &result);
-	buf_printf(why, "qemu-nbd does not serve its disk: %.*s",
+	buf_printf(why, "qemu-nbd failed to export the disk: %.*s",
 		   (int)strcspn(buf_str(&result.errors), "\n"), buf_str(&result.errors));
 	if (!result.errors.len)
-		buf_append_str(why, "it has not answered in time");
+		buf_append_str(why, "it did not respond in time");
 	run_result_free(&result);
 	return -EIO;
 }
@@ -173,7 +174,7 @@ int trial_files_serve(struct trial_files *files, const char *image, uid_t user,
 		clock_sleep(20);
 	}
 	if (chown(server->socket, user, (gid_t)-1) < 0)
-		return cannot("given to QEMU's user", server->socket, why);
+		return cannot("assigned to the QEMU user", server->socket, why);
 	*ret_socket = server->socket;
 	return 0;
 }
@@ -186,7 +187,7 @@ int trial_files_check_room(struct buf *why)
 		return cannot("used", OVERLAYS, why);
 	if ((uint64_t)room.f_bavail * room.f_frsize >= (uint64_t)RESERVE_MIB << 20)
 		return 0;
-	buf_printf(why, OVERLAYS " takes what the guest writes, and has less than %d MiB free",
+	buf_printf(why, OVERLAYS " stores the guest's writes, but has less than %d MiB free",
 		   RESERVE_MIB);
 	return -ENOSPC;
 }

@@ -121,8 +121,9 @@ static int check_memory(struct ctl *ctl, uint64_t guest_mib, struct buf *why)
 
 	if (free_mib >= guest_mib + SPARE_MIB)
 		return 0;
-	return backup_fail(why, -ENOMEM, "it needs %s of memory, and this node has %s beside its "
-			   "VMs; use another node, or --sums",
+	return backup_fail(why, -ENOMEM,
+			   "the test boot needs %s of memory, but this node has only %s to spare; "
+			   "use another node, or --sums",
 			   text_format_mib(wanted, guest_mib + SPARE_MIB),
 			   text_format_mib(left, free_mib));
 }
@@ -206,10 +207,10 @@ static void keep_screen(const struct backup_point *point, const struct trial_res
 	int r = screen->len ? backup_file_write(path, screen->data, screen->len) : -ENODATA;
 
 	if (r < 0) {
-		buf_printf(&verdict->text, "; no screenshot is kept: %s", strerror(-r));
+		buf_printf(&verdict->text, "; the screenshot could not be saved: %s", strerror(-r));
 		return;
 	}
-	buf_printf(&verdict->text, "; its screen is in %s", path);
+	buf_printf(&verdict->text, "; a screenshot is in %s", path);
 	verdict->screenshot = steal_ptr(path);
 }
 
@@ -223,13 +224,15 @@ static void judge(const struct backup_point *point, bool has_agent,
 	verdict->how = result->end == TRIAL_SILENT && !has_agent ? BACKUP_BY_SCREEN
 								 : BACKUP_BY_BOOT;
 	if (result->end == TRIAL_ANSWERED)
-		buf_printf(&verdict->text, "the guest agent has answered after %s", took);
+		buf_printf(&verdict->text, "the guest agent responded after %s", took);
 	else if (result->end == TRIAL_ENDED)
-		buf_printf(&verdict->text, "the guest has ended after %s", took);
+		buf_printf(&verdict->text, "the guest stopped after %s", took);
 	else if (has_agent)
-		buf_printf(&verdict->text, "the guest's agent is still silent after %s", took);
+		buf_printf(&verdict->text, "the guest agent did not respond within %s", took);
 	else
-		buf_printf(&verdict->text, "the guest runs after %s, and has no agent to say how",
+		buf_printf(&verdict->text,
+			   "the guest was still running after %s, but has no guest agent to "
+			   "confirm that it booted",
 			   took);
 	if (result->end == TRIAL_SILENT)
 		keep_screen(point, result, verdict);
@@ -268,7 +271,7 @@ static void record(const struct backup_point *point, const struct verdict *verdi
 		note_boot(point);
 	if (backup_point_record(point, verdict->how, verdict->ok, buf_str(&verdict->text),
 				clock_wall_ms(), &why) < 0)
-		ctl_say("The point does not keep this result: %s", buf_str(&why));
+		ctl_say("Cannot save this result in the restore point: %s", buf_str(&why));
 }
 
 bool verify_point(struct ctl *ctl, const struct backup_point *point,
@@ -281,24 +284,26 @@ bool verify_point(struct ctl *ctl, const struct backup_point *point,
 	int r;
 
 	if (ctl->live)
-		ctl_say("%s of %s is compared with its sums …", point->name, point->vm);
+		ctl_say("Verifying the checksums of restore point %s of %s …",
+			point->name, point->vm);
 	job_step(backup_sums_bytes(point), "verifying checksums");
 	r = backup_sums_check(point, &(struct backup_progress){ job_advance }, &why);
 	if (r == -EBADMSG) {
 		buf_append_str(&verdict.text, buf_str(&why));
 		r = 0;
 	} else if (r == 0 && only_sums) {
-		buf_append_str(&verdict.text, "all files have their sums");
+		buf_append_str(&verdict.text, "all files match their checksums");
 		verdict.ok = true;
 	} else if (r == 0) {
 		if (ctl->live)
-			ctl_say("Its guest boots, without a network …");
+			ctl_say("Booting the guest without a network …");
 		undone = "booted";
 		job_step(0, "booting the guest");
 		r = boot(ctl, point, had_agent(point, all), &verdict, &why);
 	}
 	if (r < 0) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready", "%s of %s cannot be %s: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
+					    "restore point %s of %s cannot be %s: %s",
 					    point->name, point->vm, undone, buf_str(&why));
 		return false;
 	}

@@ -190,12 +190,12 @@ static void write_overview(const struct cli_call *call, FILE *out)
 	write_options(cli->globals, SIZE_MAX, out);
 	fprintf(out, "\nOptions of commands that change something:\n");
 	write_options(cli->changing, SIZE_MAX, out);
-	fprintf(out, "\n'%s COMMAND --help' describes a command, ", cli->program);
+	fprintf(out, "\nFor details, run '%s COMMAND --help' or read the ", cli->program);
 	if (call->words_n && found)
 		write_page(cli, found, out);
 	else
 		fprintf(out, "%s(8)", cli->program);
-	fprintf(out, " all of this.\n");
+	fprintf(out, " man page.\n");
 }
 
 void cli_write_help(const struct cli_call *call, FILE *out)

@@ -7,8 +7,8 @@
 #include "clusterctl/cli/synonyms.h"
 
 const char secret_advice[] =
-	"a secret on the command line can be read by every user of this machine: "
-	"leave it out and use --secret-stdin or --ask-secret";
+	"a secret on the command line can be read by every user of this machine: use "
+	"--secret-stdin or --ask-secret instead";
 
 #include <assert.h>
 #include <ctype.h>
@@ -243,7 +243,7 @@ static void point_to_help(struct parser *p)
 	fprintf(p->err, "Run '%s", p->cli->program);
 	for (size_t i = 0; i < p->call->words_n; i++)
 		fprintf(p->err, " %s", p->call->words[i]);
-	fprintf(p->err, " --help' to see what there is.\n");
+	fprintf(p->err, " --help' for a list of commands.\n");
 }
 
 /* Lists the words that may follow those that were understood, each one once. */
@@ -322,7 +322,7 @@ static void point_to_dashes(struct parser *p)
 
 	if (arg && arg->kind == CLI_TEXT)
 		fprintf(p->err,
-			"Before a value that begins with '-' write --, as in: %s %s … -- -x\n",
+			"Put -- before a value that starts with '-', as in: %s %s … -- -x\n",
 			p->cli->program, command->words);
 }
 
@@ -384,7 +384,7 @@ static int unknown_letter(struct parser *p, const char *word)
 		add_with_letter(command->options, CLI_OPTIONS, word[1], &name, &n);
 	if (n == 0 && synonym_option(command, CLI_WORDS_MAX, word + 1, 1, &name) && name && *name)
 		n = 1;
-	parser_complain(p, "unknown option %.2s; options are written out, as in --%s\n", word,
+	parser_complain(p, "unknown option %.2s; use long options, such as --%s\n", word,
 			n == 1 ? name : "json");
 	point_to_dashes(p);
 	return -EINVAL;
@@ -440,7 +440,7 @@ static void point_to_comma(struct parser *p, const char *word)
 		return;
 	known = cli_key(call->command, key);
 	if (known && strstr(known->value, ",..."))
-		fprintf(p->err, ": separate several with commas, without blanks: %s,%s",
+		fprintf(p->err, ": separate values with commas, without spaces: %s,%s",
 			call->words[i - 1], word);
 }
 
@@ -456,7 +456,7 @@ static int check_key(struct parser *p, const char *word)
 			return 0;
 		parser_complain(p, "'%s' is not of the form KEY=VALUE", word);
 		if (command->keys && cli_key(command, word))
-			fprintf(p->err, ": write %s=VALUE, without blanks", word);
+			fprintf(p->err, ": write %s=VALUE, without spaces", word);
 		else
 			point_to_comma(p, word);
 		fprintf(p->err, "\n");
@@ -481,9 +481,9 @@ static int missing_name(struct parser *p, const char *word)
 
 const struct cli_key cli_selection_keys[] = {
 	{ "tag", "TAG,...", "VMs with one of these tags", CLI_TAG },
-	{ "state", "running|stopped|paused|saved|failed|unmanaged|template", "VMs in that state" },
+	{ "state", "running|stopped|paused|saved|failed|unmanaged|template", "VMs in this state" },
 	{ "node", "NODE,...", "VMs on one of these nodes", CLI_NODE },
-	{ "name", "PATTERN,...", "VMs with such a name", CLI_VM },
+	{ "name", "PATTERN,...", "VMs with a matching name", CLI_VM },
 	{ 0 },
 };
 
@@ -531,10 +531,10 @@ static void drop_to(struct cli_call *call)
 static const char *surplus_hint(const struct cli_call *call, size_t position)
 {
 	if (position == 1 && call->command->args[0].kind == CLI_VM)
-		return ": separate several VMs with commas, and quote a *";
+		return ": separate VMs with commas, and put a * in quotes";
 	for (size_t i = 0; i < call->given_n; i++)
 		if (strcmp(call->given[i].option->value ?: "", "COMMAND") == 0)
-			return ": put a command of several words in quotes";
+			return ": put the command in quotes if it contains spaces";
 	return "";
 }
 
@@ -557,7 +557,7 @@ static int check_words(struct parser *p)
 		if (r < 0)
 			return r;
 		if (!arg) {
-			parser_complain(p, "'%s' is too much%s\n", call->words[i],
+			parser_complain(p, "unexpected argument '%s'%s\n", call->words[i],
 					surplus_hint(call, i));
 			point_to_help(p);
 			return -EINVAL;
@@ -572,7 +572,7 @@ static int check_words(struct parser *p)
 		parser_complain(p, "%s is missing%s\n", call->command->args[call->words_n].name,
 				strcmp(call->command->words, "settings set") == 0 &&
 						call->words_n && strchr(call->words[0], '=')
-					? ": a blank parts it from NAME here, not '='"
+					? ": separate NAME and VALUE with a space, not '='"
 					: "");
 		point_to_help(p);
 		return -EINVAL;
@@ -597,7 +597,7 @@ static int check_given(struct parser *p)
 			return r;
 	}
 	if (cli_has(call, "wait") && cli_has(call, "no-wait")) {
-		parser_complain(p, "--wait and --no-wait exclude each other\n");
+		parser_complain(p, "--wait and --no-wait cannot be used together\n");
 		return -EINVAL;
 	}
 	return 0;
@@ -707,7 +707,7 @@ static int parser_take_option(struct parser *p, char *const *argv, int argc, int
 	if (name[len] == '=')
 		value = name + len + 1;
 	if (!option->value && value) {
-		parser_complain(p, "--%s takes no value\n", option->name);
+		parser_complain(p, "--%s does not accept a value\n", option->name);
 		return -EINVAL;
 	}
 	if (option->value && !value) {
@@ -720,7 +720,7 @@ static int parser_take_option(struct parser *p, char *const *argv, int argc, int
 		value = argv[++*i];
 	}
 	if (!option->repeats && cli_has(call, option->name) && option->value) {
-		parser_complain(p, "--%s is given twice\n", option->name);
+		parser_complain(p, "--%s was given twice\n", option->name);
 		return -EINVAL;
 	}
 	if (call->given_n == CLI_GIVEN_MAX) {
@@ -782,7 +782,7 @@ int cli_parse(const struct cli *cli, int argc, char *const *argv, FILE *err, str
 		return 0;
 	if (!ret->command) {
 		if (ret->words_n)
-			parser_complain(&p, "'%s' needs another word\n",
+			parser_complain(&p, "'%s' needs a subcommand\n",
 					ret->words[ret->words_n - 1]);
 		else
 			parser_complain(&p, "a command is missing\n");

@@ -133,22 +133,22 @@ char *subprocess_why(const struct subprocess *tool, int error)
 	_cleanup_(freep) char *line = NULL;
 
 	if (error == -ENOENT)
-		return mem_printf("%s is not installed here", name);
+		return mem_printf("%s is not installed on this machine", name);
 	if (error == -ETIMEDOUT)
-		return mem_printf("%s did not end within %s", name,
+		return mem_printf("%s did not finish within %s", name,
 				  text_format_ms(time, tool->limits.time_ms));
 	if (error == -EINTR)
 		return mem_strdup("it was interrupted");
 	if (error != -ECHILD)
 		return mem_printf("%s cannot be run: %s", name, strerror(-error));
 	if (tool->talks)
-		return mem_printf("%s failed; what it said stands above", name);
+		return mem_printf("%s failed; see its output above", name);
 	/* The first line is the cause, and begins with the program's name. */
 	line = mem_printf("%.*s", (int)strcspn(said, "\n"), said);
 	if (!*line)
-		return mem_printf("%s failed without a word%s", name,
-				  tool->limits.memory_bytes ? ", or needs more memory or time than "
-							      "an image should"
+		return mem_printf("%s failed with no error message%s", name,
+				  tool->limits.memory_bytes ? ", or exceeded the memory or time "
+							      "limit for an image"
 							    : "");
 	return table_clean(line);
 }

@@ -65,8 +65,8 @@ void arguments_warn_vcpus(const json_t *nodes, uint64_t vcpus)
 			most = (uint64_t)cpus;
 	}
 	if (most && vcpus > most)
-		ctl_say("Warning: no node has more than %" PRIu64 " processors: with %" PRIu64
-			" the guest is slower than with as many as there are.",
+		ctl_say("Warning: no node has more than %" PRIu64 " CPUs, so %" PRIu64 " vCPUs "
+			"make the guest slower, not faster.",
 			most, vcpus);
 }
 
@@ -82,7 +82,7 @@ bool arguments_node_id(struct ctl *ctl, const char *name, json_int_t *ret_id,
 	json_decref(nodes);
 	if (id == 0) {
 		*ret_error = ctl_error_no_such(
-			name, "there is no node '%s'; clusterctl node list shows all", name);
+			name, "there is no node '%s'; see clusterctl node list", name);
 		return false;
 	}
 	*ret_id = id;

@@ -13,7 +13,7 @@ bool confirm_can_ask(const char *option)
 {
 	if (isatty(STDIN_FILENO))
 		return true;
-	ctl_say("Nothing was changed: %s does it without a question", option);
+	ctl_say("Nothing was changed: use %s to confirm without a prompt", option);
 	return false;
 }
 

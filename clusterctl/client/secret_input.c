@@ -176,25 +176,25 @@ static bool read_stdin(struct buf *secret, struct ctl_error *ret_error)
 					    "bytes", SECRET_MAX);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "no secret on stdin: %s",
-					    r == -ENODATA  ? "it is empty"
-					    : r == -EILSEQ ? "it is UTF-16, as Windows saves it: "
-							     "save it as UTF-8"
+					    r == -ENODATA  ? "the input is empty"
+					    : r == -EILSEQ ? "the input is UTF-16, as saved by "
+							     "Windows; convert it to UTF-8"
 							   : strerror(-r));
 	return false;
 }
 
 static bool ask_terminal(const char *name, struct buf *secret, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *question = mem_printf("Password of %s: ", name);
+	_cleanup_(freep) char *question = mem_printf("Password for %s: ", name);
 	int r = secret_ask(question, secret);
 
 	if (r == 0)
 		return true;
 	*ret_error =
 		ctl_error_make(EXIT_USAGE, "invalid", "no password: %s",
-			       r == -ENOTTY ? "there is no terminal to ask at, use --secret-stdin"
+			       r == -ENOTTY ? "cannot prompt without a terminal; use --secret-stdin"
 			       : r == -ENODATA ? "nothing was typed"
-			       : r == -E2BIG   ? "it is too long"
+			       : r == -E2BIG   ? "the input is too long"
 			       : r == -EINTR   ? "interrupted"
 					       : strerror(-r));
 	return false;
@@ -207,7 +207,8 @@ bool secret_get(const struct cli_call *call, const char *name, struct buf *secre
 
 	if (from_stdin && ask) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--secret-stdin and --ask-secret exclude each other");
+					    "--secret-stdin and --ask-secret cannot be used "
+					    "together");
 		return false;
 	}
 	if (from_stdin)

@@ -78,7 +78,7 @@ static const char *resolve_name(const json_t *vms, const json_t *nodes, const ch
 		if (matches_name(vm, value))
 			return value;
 	*ret_error = ctl_error_no_such(
-		value, "there is no VM '%s' in this cluster; clusterctl vm list shows all", value);
+		value, "there is no VM '%s' in this cluster; see clusterctl vm list", value);
 	return NULL;
 }
 
@@ -110,7 +110,7 @@ static const char *resolve_node(const json_t *vms, const json_t *nodes, const ch
 	if (n == 1)
 		return found;
 	*ret_error = ctl_error_no_such(
-		value, "there is no node '%s' in this cluster; clusterctl node list shows all",
+		value, "there is no node '%s' in this cluster; see clusterctl node list",
 		value);
 	return NULL;
 }
@@ -165,8 +165,9 @@ static bool selecting_take(struct selecting *selecting, char *part, const char *
 	}
 	if (!selecting->condition || !*value) {
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "'%s' is no VM and no selection: that is like web*, "
-					    "web1,web2, tag=test or node=n1,state=running",
+					    "'%s' is not a valid VM name or selection; a selection "
+					    "must look like web*, web1,web2, tag=test or "
+					    "node=n1,state=running",
 					    whole);
 		return false;
 	}

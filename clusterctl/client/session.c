@@ -76,23 +76,24 @@ static struct ctl_error error_of_errno(const struct ctl *ctl, int r)
 	case -EACCES:
 	case -EPERM:
 		return ctl_error_make(EXIT_DENIED, "denied",
-				      "no permission to use %s: be root or a member of the group "
-				      "clusterd",
+				      "no permission to use %s: you must be root or a member of "
+				      "the group clusterd",
 				      ctl->socket);
 	case -EKEYREJECTED:
-		return ctl_error_make(EXIT_DENIED, "denied", "clusterd refuses the login: the key "
-				      "is unknown, has ended, or is not for that address");
+		return ctl_error_make(EXIT_DENIED, "denied",
+				      "clusterd refused the login: the key is unknown, has "
+				      "expired, or is not allowed from this address");
 	case -EUSERS:
 		return ctl_error_make(EXIT_FAILED, "limit", "clusterd has too many clients");
 	case -E2BIG:
 		return ctl_error_make(EXIT_FAILED, "limit",
-				      "the request is larger than %d bytes: clusterd takes no more "
-				      "at once",
+				      "the request is larger than %d bytes, the maximum that "
+				      "clusterd accepts",
 				      CLIENT_REQUEST_MAX);
 	case -EPROTO:
 		return ctl_error_make(EXIT_NO_DAEMON, "no-daemon",
-				      "what answers at %s does not speak as clusterd of this "
-				      "version does",
+				      "the service at %s does not use the protocol of this version "
+				      "of clusterd",
 				      ctl->socket);
 	case -EINTR:
 		return ctl_error_make(EXIT_UNKNOWN, "unknown-outcome", "interrupted");
@@ -100,7 +101,7 @@ static struct ctl_error error_of_errno(const struct ctl *ctl, int r)
 		return ctl_error_make(
 			EXIT_NO_DAEMON, "no-daemon",
 			"clusterd does not answer at %s: %s; %s", ctl->socket, strerror(-r),
-			*ctl->conf_why ? ctl->conf_why : "systemctl status clusterd");
+			*ctl->conf_why ? ctl->conf_why : "check systemctl status clusterd");
 	}
 }
 
@@ -306,7 +307,7 @@ static bool change_once(struct ctl *ctl, json_t *request, json_t **ret_verdict,
 	if (ret_error->exit == EXIT_NO_DAEMON) {
 		struct ctl_error error = ctl_error_make(
 			EXIT_UNKNOWN, "unknown-outcome",
-			"%s; whether the change was made is not known: look before you repeat it",
+			"%s; the change may or may not have been made: check before you try again",
 			ret_error->text);
 
 		ctl_error_free(ret_error);
@@ -314,8 +315,9 @@ static bool change_once(struct ctl *ctl, json_t *request, json_t **ret_verdict,
 	} else if (may_be_done(ctl, ret_error)) {
 		struct ctl_error error = ctl_error_make(
 			EXIT_UNKNOWN, "unknown-outcome",
-			"clusterd went away before it answered, so whether the change was made is "
-			"not known: look before you repeat it. Asked again, it says: %s",
+			"the connection to clusterd was lost before it answered, so the change may "
+			"or may not have been made: check before you try again. An automatic retry "
+			"returned: %s",
 			ret_error->text);
 
 		ctl_error_free(ret_error);

@@ -20,7 +20,7 @@ json_t *volume_named(struct ctl *ctl, const char *name, struct ctl_error *ret_er
 	json_decref(volumes);
 	if (!found)
 		*ret_error = ctl_error_no_such(
-			name, "there is no volume '%s'; clusterctl volume list shows all", name);
+			name, "there is no volume '%s'; see clusterctl volume list", name);
 	return found;
 }
 
@@ -30,8 +30,9 @@ char *volume_waits(const json_t *volume)
 
 	if (!*other)
 		return mem_strdup("");
-	return mem_printf("its mount may wait until volume %s is taken over as well (clusterctl "
-			  "volume online %s --take-over), or taken offline and removed", other,
+	return mem_printf("mounting it may have to wait until volume %s is also taken over "
+			  "(clusterctl volume online %s --take-over), or taken offline and removed",
+			  other,
 			  other);
 }
 
@@ -91,8 +92,8 @@ bool volume_takes_disks(const json_t *volume, struct ctl_error *ret_error)
 	if (!field_true(volume, "for_backups"))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "%s is a volume for backups, and holds no disks of VMs: choose "
-				    "another volume", field_text(volume, "name"));
+				    "%s is a backup store and cannot hold VM disks: choose another "
+				    "volume", field_text(volume, "name"));
 	return false;
 }
 

@@ -42,7 +42,7 @@ bool backup_wait_out(struct ctl *ctl, const struct ctl_error *refusal, uint64_t 
 	    field_is(refusal->json, "message", "backup.under-way"))
 		hold = backup_hold(ctl, name);
 	if (hold == HOLD_SHORT && ctl->live)
-		ctl_say("waiting up to %d s: a backup holds %s", BACKUP_WAIT_S, name);
+		ctl_say("waiting up to %d s: %s is locked by a backup", BACKUP_WAIT_S, name);
 	while (hold == HOLD_SHORT && clock_ms() < end_ms) {
 		clock_sleep(LOOK_EVERY_MS);
 		hold = backup_hold(ctl, name);

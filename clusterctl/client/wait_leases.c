@@ -31,8 +31,9 @@ static int leases_count(struct ctl *ctl, bool warn)
 			continue;
 		found++;
 		if (warn)
-			ctl_say("Warning: %s has not heard of this, and may still end its VMs when "
-				"it is cut off: start clusterd there before you touch the network",
+			ctl_say("Warning: %s has not received this change, and may still kill its "
+				"VMs if it is cut off: start clusterd on that node before you work "
+				"on the network",
 				field_text(node, "name"));
 	}
 	json_decref(nodes);
@@ -46,6 +47,6 @@ void wait_leases_await_end(struct ctl *ctl)
 	while (ctl->wait && clock_ms() < until_ms && leases_count(ctl, false) > 0)
 		clock_sleep(AGAIN_MS);
 	if (leases_count(ctl, true) < 0)
-		ctl_say("Warning: it is not known whether nodes still end their VMs when they are "
-			"cut off; clusterctl node show says so");
+		ctl_say("Warning: cannot determine whether nodes still kill their VMs if they are "
+			"cut off; check with clusterctl node show");
 }

@@ -126,7 +126,7 @@ char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 	if (*step)
 		buf_printf(&line, ", %s", step);
 	else if (json_is_object(json_object_get(vm, "queued")) && field_is(vm, "phase", "run"))
-		buf_append_str(&line, ", waits for its turn");
+		buf_append_str(&line, ", waiting for its turn");
 	else if (*field_text(operation, "text") && field_is(vm, "phase", "off"))
 		buf_printf(&line, ", %s", field_text(operation, "text"));
 	else if (field_is(operation, "kind", "backup") && job)
@@ -140,7 +140,7 @@ char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 		append_drain(&line, node);
 	buf_printf(&line, " (%" PRIu64 " s)", waited_ms / 1000);
 	if (hard_ms > waited_ms)
-		buf_printf(&line, "; off hard in %s, at once with --force",
+		buf_printf(&line, "; forced power-off in %s, or now with --force",
 			   text_format_ms(text, (hard_ms - waited_ms) / 1000 * 1000));
 	append_obstacle(&line, node);
 	clean = table_clean(buf_str(&line));
@@ -209,7 +209,7 @@ static void show_line(struct ctl *ctl, const json_t *operation, uint64_t waited_
 static bool wait_give_up(struct ctl *ctl, json_int_t id, struct ctl_error *ret_error)
 {
 	char text[TEXT_QUANTITY_SIZE];
-	const char *goes_on = "it goes on: clusterctl operation wait";
+	const char *goes_on = "it continues in the background: clusterctl operation wait";
 
 	if (interrupted) {
 		*ret_error = ctl_error_make(EXIT_UNKNOWN, "unknown-outcome",
@@ -220,8 +220,8 @@ static bool wait_give_up(struct ctl *ctl, json_int_t id, struct ctl_error *ret_e
 	}
 	if (ctl->end_ms && clock_ms() >= ctl->end_ms) {
 		*ret_error = ctl_error_make(EXIT_UNKNOWN, "unknown-outcome",
-					    "operation %" JSON_INTEGER_FORMAT
-					    " has not ended within %s; %s %" JSON_INTEGER_FORMAT,
+					    "operation %" JSON_INTEGER_FORMAT " did not finish "
+					    "within %s; %s %" JSON_INTEGER_FORMAT,
 					    id, text_format_ms(text, ctl->timeout_ms), goes_on, id);
 		return true;
 	}
@@ -288,8 +288,8 @@ static bool shutdown_lacks_quorum(struct ctl *ctl, json_int_t id, uint64_t *sinc
 	if (clock_ms() - *since_ms < ALONE_MS)
 		return false;
 	*ret_error = ctl_error_make(EXIT_NO_QUORUM, "no-quorum",
-				    "there is no quorum, so nothing leaves this node; operation %"
-				    JSON_INTEGER_FORMAT " goes on when there is", id);
+				    "there is no quorum, so no VM can leave this node; operation "
+				    "%" JSON_INTEGER_FORMAT " continues when quorum returns", id);
 	return true;
 }
 

@@ -95,14 +95,15 @@ static int backup_print_result(struct ctl *ctl, json_t *data, const char *path)
 		json_object_set_new(data, "file", json_string(path));
 		return ctl_print_json(json_incref(data));
 	}
-	printf("%s: cluster %s up to entry %" JSON_INTEGER_FORMAT ", as %s had it at %s; %s, "
-	       "checked\n",
+	printf("%s: cluster %s up to log entry %" JSON_INTEGER_FORMAT ", taken from %s at %s; %s, "
+	       "verified\n",
 	       path, field_text(data, "cluster"), field_number(data, "index"),
 	       field_text(data, "node"), show_time(time, field_number(data, "time_ms")),
 	       text_format_bytes(size, (uint64_t)field_number(data, "size")));
-	printf("Not in it: the disks and saved memory of VMs, clusterd.conf, corosync.conf, and\n"
-	       "the key file that opens its secrets (secret_key of clusterd.conf). Keep that file "
-	       "apart.\n");
+	printf("Not included: the disks and saved memory of VMs, clusterd.conf, corosync.conf, "
+	       "and\n"
+	       "the key file that decrypts its secrets (secret_key in clusterd.conf). Store that "
+	       "file separately.\n");
 	return EXIT_OK;
 }
 
@@ -117,18 +118,20 @@ int cmd_backup(struct ctl *ctl, const struct cli_call *call)
 
 	/* A mistyped command must not leave the records unsealed in a file, and seem to work. */
 	if (!(call->command->flags & CLI_OLD) && !strpbrk(path, "./")) {
-		error = ctl_error_make(EXIT_USAGE, "invalid", "cluster backup has no command '%s': "
-				       "there are enable, disable, now, list and unpack. For a "
-				       "file of that name, write ./%s", path, path);
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "cluster backup has no command '%s': use enable, disable, "
+				       "now, list or unpack. For a file of that name, write ./%s",
+				       path, path);
 		return ctl_fail(ctl, &error);
 	}
 	if (!strpbrk(path, "./"))
-		ctl_say("Warning: '%s' is taken for the name of a file. The commands for stores "
-			"begin with clusterctl cluster backup, or with clusterctl vm backup.",
+		ctl_say("Warning: '%s' is treated as a file name. The commands for backup stores "
+			"start with clusterctl cluster backup or clusterctl vm backup.",
 			path);
 	if (!replace && lstat(path, &st) == 0) {
-		error = ctl_error_make(EXIT_FAILED, "exists", "%s is there already: choose another "
-				       "name, or --force to replace it", path);
+		error = ctl_error_make(EXIT_FAILED, "exists",
+				       "%s already exists: choose another name, or use --force to "
+				       "replace it", path);
 		return ctl_fail(ctl, &error);
 	}
 	if (!ctl_ask_file(ctl, ctl_request("backup"), &data, &file, &error))

@@ -41,7 +41,8 @@ static bool are_nodes(const json_t *status, const json_t *behind, struct ctl_err
 			continue;
 		*ret_error =
 			ctl_error_no_such(json_string_value(name),
-					  "there is no node '%s'; clusterctl node list shows all",
+					  "there is no node '%s'; clusterctl node list shows all "
+					  "nodes",
 					  json_string_value(name));
 		return false;
 	}
@@ -73,20 +74,22 @@ static int explain_feature_level(const json_t *status, json_int_t level)
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		if (field_number(node, "feature_max") > highest)
 			highest = field_number(node, "feature_max");
-	ctl_say("The cluster is at feature level %" JSON_INTEGER_FORMAT " already%s", level,
-		highest > level ? "; a higher one is not known to all nodes:"
-				: ", which is the highest that its nodes know");
+	ctl_say("The cluster is already at feature level %" JSON_INTEGER_FORMAT "%s", level,
+		highest > level ? "; not all nodes support a higher level:"
+				: ", the highest that its nodes support");
 	json_array_foreach(json_object_get(status, "nodes"), i, node) {
 		json_int_t known = field_number(node, "feature_max");
 
 		if (highest <= level || known >= highest)
 			continue;
 		if (known)
-			ctl_say("%s knows levels up to %" JSON_INTEGER_FORMAT
-				": install a newer clusterd there (--leave-behind %s does without "
-				"it)", field_text(node, "name"), known, field_text(node, "name"));
+			ctl_say("%s supports levels up to %" JSON_INTEGER_FORMAT ": install a "
+				"newer clusterd there, or use --leave-behind %s to upgrade without "
+				"that node",
+				field_text(node, "name"), known, field_text(node, "name"));
 		else
-			ctl_say("%s has never reported", field_text(node, "name"));
+			ctl_say("%s has never reported its feature level",
+				field_text(node, "name"));
 	}
 	return highest > level ? EXIT_FAILED : EXIT_OK;
 }
@@ -95,10 +98,10 @@ static bool is_intended(const struct cli_call *call, json_int_t from, json_int_t
 {
 	if (cli_has(call, "yes"))
 		return true;
-	ctl_say("This raises the cluster's feature level from %" JSON_INTEGER_FORMAT
-		" to %" JSON_INTEGER_FORMAT ". There is no way back: a clusterd that does not know "
-		"it takes part no more.", from, to);
-	return confirm_can_ask("--yes") && confirm_ask("Raise it?", NULL);
+	ctl_say("This raises the cluster's feature level from %" JSON_INTEGER_FORMAT " to "
+		"%" JSON_INTEGER_FORMAT ". It cannot be undone: a clusterd that does not support "
+		"the new level can no longer be a member.", from, to);
+	return confirm_can_ask("--yes") && confirm_ask("Raise the feature level?", NULL);
 }
 
 static int raise_to(struct ctl *ctl, json_int_t level, json_t *behind)
@@ -158,7 +161,7 @@ static void warn_of_harder_stops(struct ctl *ctl, uint64_t since_ms)
 		if (strcmp(field_message(event, "text"), "vm.forced-by-deadline") == 0)
 			ctl_say("Warning: %s %s", subject, field_text(event, "text"));
 		else if (strcmp(field_message(event, "text"), "vm.not-saved") == 0)
-			ctl_say("Warning: %s is shut down, because %s", subject,
+			ctl_say("Warning: %s is shut down instead of saved, because %s", subject,
 				field_text(event, "text"));
 	}
 }
@@ -176,12 +179,12 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 	if (cli_has(call, "deadline") && (text_parse_duration(cli_value(call, "deadline"), &ms) ||
 					  ms < 1000 || ms > STOP_DEADLINE_MAX_MS)) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--deadline must be a time from 1s to 24h, like 3m");
+				       "--deadline must be a duration from 1s to 24h, like 3m");
 		return ctl_fail(ctl, &error);
 	}
 	if (guests && !save && strcmp(guests, "shutdown") != 0) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--guests is shutdown or save, not '%s'", guests);
+				       "--guests must be shutdown or save, not '%s'", guests);
 		return ctl_fail(ctl, &error);
 	}
 	if (!ms)
@@ -208,8 +211,9 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 int cmd_cluster_start(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = "",
-				 .done = "the cluster starts the VMs that ran before: clusterctl "
-					 "status names those that do not run yet" };
+				 .done = "the cluster is starting the VMs that were running "
+					 "before: clusterctl status shows those that are not "
+					 "running yet" };
 
 	return change_command(ctl, "cluster_start", json_object(), &change);
 }

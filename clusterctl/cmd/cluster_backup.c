@@ -31,7 +31,7 @@ static int save_and_tell(struct ctl *ctl, bool if_due)
 
 	if (!save_cluster(ctl, if_due, &path, &error)) {
 		if (path)
-			ctl_say("%s is written", path);
+			ctl_say("%s was written", path);
 		return ctl_fail(ctl, &error);
 	}
 	if (ctl->json)
@@ -72,7 +72,7 @@ int cmd_cluster_backup_now(struct ctl *ctl, const struct cli_call *call)
 	if (!is_root(&error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan"))
-		return plan_backup(ctl, !cli_has(call, "due"), "a backup would go to");
+		return plan_backup(ctl, !cli_has(call, "due"), "a backup would be written to");
 	return save_and_tell(ctl, cli_has(call, "due"));
 }
 
@@ -89,7 +89,7 @@ static bool make_seal(const struct cli_call *call, char **ret, struct ctl_error 
 	if (seal_new(buf_str(&passphrase), SEAL_ROUNDS, &seal) == 0 &&
 	    seal_wrap(&seal, &secret_key, ret) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot make the key");
+	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot create the key");
 	return false;
 }
 
@@ -103,18 +103,21 @@ int cmd_cluster_backup_enable(struct ctl *ctl, const struct cli_call *call)
 	if (!is_root(&error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan"))
-		return plan_backup(ctl, false, "it would ask for a passphrase, and back up to");
+		return plan_backup(ctl, false,
+				   "the command would ask for a passphrase and back up the cluster "
+				   "to");
 	if (!save_state_ask(ctl, &state, &error) || !save_store_is_here(&state, &error))
 		return ctl_fail(ctl, &error);
 	if (field_true(state.backup, "enabled"))
-		ctl_say("It is enabled already. Earlier backups keep their passphrase.");
+		ctl_say("The cluster backup is already enabled. Earlier backups keep their "
+			"passphrase.");
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
 	if (!make_seal(call, &seal, &error) ||
 	    !ctl_change(ctl, request_for_seal(seal), &verdict, &error))
 		return ctl_fail(ctl, &error);
-	ctl_say("The cluster backs itself up to %s from now on (cluster_backup.schedule). Keep the "
-		"passphrase outside the building: nobody can recover it.",
+	ctl_say("From now on the cluster backs itself up to %s (cluster_backup.schedule). Keep the "
+		"passphrase off-site: it cannot be recovered.",
 		field_text(state.store, "name"));
 	return save_and_tell(ctl, false);
 }
@@ -122,7 +125,7 @@ int cmd_cluster_backup_enable(struct ctl *ctl, const struct cli_call *call)
 int cmd_cluster_backup_disable(struct ctl *ctl, const struct cli_call *call)
 {
 	const struct change change = { .name = "the cluster's own backup",
-				       .done = "%s is disabled; its files stay" };
+				       .done = "%s is disabled; existing backup files are kept" };
 
 	return change_run(ctl, request_for_seal("off"), &change);
 }
@@ -145,7 +148,7 @@ int cmd_cluster_backup_list(struct ctl *ctl, const struct cli_call *call)
 	static const char *const columns[] = { "CLUSTER", "TIME", "SIZE", "GOOD", "FILE", NULL };
 	static const struct show_list list = {
 		.columns = columns, .right = 1 << 2, .row = row_of_backup, .undated = true,
-		.empty = "No backups of a cluster were found.",
+		.empty = "No cluster backups were found.",
 	};
 	_cleanup_(save_state_free) struct save_state state = { 0 };
 	_cleanup_(json_decrefp) json_t *rows = NULL;
@@ -173,7 +176,7 @@ static bool unpack_to(const char *directory, const struct archive_contents *cont
 	if (r == 0)
 		return keys_write(json_object_get(contents->facts, "files"), directory, ret_error);
 	*ret_error = ctl_error_make(EXIT_FAILED, r == -EEXIST ? "exists" : "failed",
-				    "%s cannot be made: %s; name a new directory", directory,
+				    "cannot create %s: %s; specify a new directory", directory,
 				    strerror(-r));
 	return false;
 }
@@ -193,8 +196,8 @@ int cmd_cluster_backup_unpack(struct ctl *ctl, const struct cli_call *call)
 		return ctl_print_json(json_pack("{s:s,s:s?}", "file", archive.path, "directory",
 						directory));
 	if (directory)
-		printf("%s has the records and the keys, no longer sealed\n", directory);
+		printf("%s now contains the cluster's records and keys, unencrypted\n", directory);
 	else
-		printf("the passphrase opens it\n");
+		printf("the passphrase decrypts this backup\n");
 	return EXIT_OK;
 }

@@ -48,7 +48,8 @@ static bool word_fits(const struct rebuilding *rebuilding, struct ctl_error *ret
 
 	if (!given || strcmp(given, word) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--yes takes '%s' here, not '%s'", word,
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "--yes must be followed by '%s', not '%s'", word,
 				    given);
 	return false;
 }
@@ -94,11 +95,11 @@ static bool old_cluster_is_silent(const struct rebuilding *rebuilding, struct ct
 	alive = old_nodes_find_alive(old_nodes(rebuilding), own, LIBVIRT_TLS_PORT, &address);
 	if (alive)
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-					    "libvirt answers at %s, the address of %s, so the old "
-					    "cluster may still run its VMs: switch that server "
-					    "off, or see recovery.md. If another machine has the "
-					    "address now, add --addresses-reused. Nothing was "
-					    "changed",
+					    "libvirt responds at %s, the address of %s, so the old "
+					    "cluster may still be running its VMs: power that "
+					    "server off, or see recovery.md. If another machine "
+					    "has the address now, add --addresses-reused. Nothing "
+					    "was changed",
 					    address, field_text(alive, "name"));
 	return !alive;
 }
@@ -109,8 +110,8 @@ static void warn_of_clock(const struct archive *archive)
 	char time[SHOW_TIME_SIZE];
 
 	if (clock_wall_ms() < archive->head.at_ms)
-		ctl_say("Warning: this server's clock says %s, which is before the backup: unless "
-			"the old cluster's clock was wrong, set this one first",
+		ctl_say("Warning: this server's clock shows %s, which is earlier than the backup: "
+			"correct it first, unless the old cluster's clock was wrong",
 			show_time(time, (json_int_t)clock_wall_ms()));
 }
 
@@ -123,9 +124,10 @@ static bool is_confirmed(const struct rebuilding *rebuilding)
 		return true;
 	if (!confirm_can_ask(option))
 		return false;
-	ctl_say("No old server answers here, which proves nothing. If one still runs, each VM that "
-		"you start here runs twice.");
-	return confirm_ask("Write the name of the cluster whose servers are all off", cluster);
+	ctl_say("None of the old servers responds, but that does not prove that they are off. If "
+		"one is still running, each VM that you start here will run twice.");
+	return confirm_ask("Type the name of the cluster to confirm that all its old servers are "
+			   "off", cluster);
 }
 
 static void say_next_steps(const struct rebuilding *rebuilding)
@@ -134,15 +136,16 @@ static void say_next_steps(const struct rebuilding *rebuilding)
 	const json_t *node;
 	size_t i;
 
-	ctl_say("cluster %s runs again, with this node as %s; its VMs are off, and wait for their "
-		"disks", rebuilding->setup.cluster, self);
+	ctl_say("cluster %s is running again, with this node as %s; its VMs are off until their "
+		"disks are restored", rebuilding->setup.cluster, self);
 	setup_say_ports();
 	json_array_foreach(old_nodes(rebuilding), i, node)
 		if (!field_is(node, "name", self))
-			ctl_say("%s is vacant: a server takes its place by clusterctl join "
-				"--replace %s", field_text(node, "name"), field_text(node, "name"));
-	ctl_say("next: add a volume, then clusterctl vm backup restore --all "
-		"(disaster-recovery.md)");
+			ctl_say("node %s has no server yet: on its replacement, run clusterctl "
+				"join --replace %s",
+				field_text(node, "name"), field_text(node, "name"));
+	ctl_say("next: add a volume, then run clusterctl vm backup restore --all (see "
+		"disaster-recovery.md)");
 }
 
 static int print_wanted(const struct rebuilding *rebuilding)

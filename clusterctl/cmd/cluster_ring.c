@@ -18,15 +18,15 @@ static bool take_ring(const json_t *running, const char *cluster, json_t **ret_b
 
 	if (!json_is_object(ring)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-					    "Corosync does not say what it works with");
+					    "cannot read the running configuration from Corosync");
 		return false;
 	}
 	if (!field_is(running, "cluster", cluster) || field_true(running, "foreign")) {
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "wrong-state",
-			"clusterd would write another corosync.conf than the one that is in force; "
-			"first have this in its section totem, on all nodes: cluster_name: %s, "
-			"transport: knet, crypto_cipher: aes256, crypto_hash: sha256", cluster);
+			"the corosync.conf that clusterd would write differs from the active one; "
+			"first set these values in its totem section on all nodes: cluster_name: "
+			"%s, transport: knet, crypto_cipher: aes256, crypto_hash: sha256", cluster);
 		return false;
 	}
 	*ret_begin = json_incref(ring);
@@ -62,8 +62,8 @@ int cmd_cluster_ring(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = {
 		.name = "",
-		.done = "clusterd writes corosync.conf on all nodes from now on; clusterctl status "
-			"says what that waits for",
+		.done = "clusterd now manages corosync.conf on all nodes; clusterctl status shows "
+			"what is still pending",
 	};
 	json_t *status = NULL, *begin = NULL;
 	struct ctl_error error = { 0 };

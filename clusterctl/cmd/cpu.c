@@ -62,7 +62,7 @@ int cmd_cpu_list(struct ctl *ctl, const struct cli_call *call)
 		.verb = "reach",
 		.columns = columns,
 		.row = row_of_reach,
-		.empty = "There are no VMs yet; clusterctl vm add FILE adds one.",
+		.empty = "There are no VMs yet; add one with clusterctl vm add FILE.",
 		.undated = true,
 	};
 
@@ -88,7 +88,7 @@ int cmd_cpu_baseline(struct ctl *ctl, const struct cli_call *call)
 		.verb = "cpu",
 		.columns = columns,
 		.row = row_of_baseline,
-		.empty = "This node has not learnt of a cluster yet.",
+		.empty = "This node has no information about a cluster yet.",
 		.undated = true,
 	};
 
@@ -116,7 +116,7 @@ int cmd_cpu_show(struct ctl *ctl, const struct cli_call *call)
 	show_line(table, "vendor", field_text(facts, "cpu_vendor"));
 	show_line(table, "model", field_text(facts, "cpu_model"));
 	show_line(table, "features", field_text(facts, "cpu_features"));
-	show_line(table, "can give", field_text(facts, "cpu_models"));
+	show_line(table, "vCPU models", field_text(facts, "cpu_models"));
 	show_line(table, "machines", field_text(facts, "machines"));
 	table_write(table, stdout, ctl->colour);
 	json_decref(node);
@@ -141,12 +141,12 @@ static int say_check(const json_t *vm, const char *name, const json_t *node)
 	bool is_there = field_is(vm, "owner_name", name);
 
 	if (is_there || field_true(node, "ok")) {
-		printf("%s %s %s\n", field_text(vm, "name"), is_there ? "is on" : "can go to",
+		printf("%s %s %s\n", field_text(vm, "name"), is_there ? "is on" : "can move to",
 		       name);
 		return EXIT_OK;
 	}
-	printf("%s cannot go to %s: %s\n", field_text(vm, "name"), name,
-	       node ? field_text(node, "why") : "there is no such node that runs VMs");
+	printf("%s cannot move to %s: %s\n", field_text(vm, "name"), name,
+	       node ? field_text(node, "why") : "that node does not exist, or does not run VMs");
 	return EXIT_FAILED;
 }
 

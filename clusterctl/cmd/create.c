@@ -26,7 +26,7 @@ static bool create_check_name(const char *name, size_t max, const char *what, co
 		return true;
 	*ret_error =
 		ctl_error_make(EXIT_USAGE, "invalid",
-			       "'%s' is no name for a %s: %s up to %d letters, digits, '.', '_' "
+			       "'%s' is not a valid %s name: %s up to %d letters, digits, '.', '_' "
 			       "and '-'",
 			       name, what, how, (int)max);
 	return false;
@@ -43,12 +43,12 @@ static json_t *wanted_of(const struct cli_call *call, struct ctl_error *ret_erro
 	profile = profile ? profile : "lan";
 	if (ring_token(profile, &token_ms) < 0) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--profile is lan, fast or a time from 500ms to 60s, "
-					    "not '%s'", profile);
+					    "--profile must be lan, fast or a duration from 500ms "
+					    "to 60s, not '%s'", profile);
 		return NULL;
 	}
 	if (!create_check_name(cli_word(call, 0), CLUSTER_NAME_MAX, "cluster", "give", ret_error) ||
-	    !create_check_name(name, NODE_NAME_MAX, "node", "give --name with", ret_error) ||
+	    !create_check_name(name, NODE_NAME_MAX, "node", "use --name with", ret_error) ||
 	    (network && !local_address_network(network, ret_error)) ||
 	    !local_address_links(call, NULL, &links, ret_error))
 		return NULL;
@@ -90,7 +90,7 @@ static bool create_cluster(struct setup *setup, const char *conf_why, struct ctl
 		return true;
 	text_copy(setup->cluster, sizeof(setup->cluster), field_text(setup->wanted, "cluster"));
 	if (!setup->installed) {
-		ctl_say("writing what Corosync, libvirt and clusterd need");
+		ctl_say("writing the configuration for Corosync, libvirt and clusterd");
 		if (!first_node_install(setup, FIRST_NODE, &files, ret_error) ||
 		    !create_init_store(setup, ret_error))
 			return false;
@@ -103,7 +103,7 @@ static int create_print_result(struct ctl *ctl, const json_t *wanted)
 {
 	const json_t *links = json_object_get(wanted, "links");
 
-	ctl_say("cluster %s runs, with this node: %s at %s", field_text(wanted, "cluster"),
+	ctl_say("cluster %s is running; this node is %s at %s", field_text(wanted, "cluster"),
 		field_text(wanted, "node"), json_string_value(json_array_get(links, 0)));
 	setup_say_ports();
 	return ctl->json ? ctl_print_json(json_deep_copy(wanted)) : EXIT_OK;

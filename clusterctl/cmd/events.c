@@ -163,7 +163,7 @@ int cmd_events(struct ctl *ctl, const struct cli_call *call)
 	static const char *const columns[] = { "TIME", "LEVEL", "SUBJECT", "EVENT", NULL };
 	struct show_list list = { .columns = columns,
 				  .row = row_of_event,
-				  .empty = "There were no events yet.",
+				  .empty = "There are no events yet.",
 				  .undated = true };
 	const char *given = cli_value(call, "limit");
 	struct ctl_error error = { 0 };
@@ -172,7 +172,8 @@ int cmd_events(struct ctl *ctl, const struct cli_call *call)
 	int exit;
 
 	if (given && text_parse_uint(given, 1, LIMIT_MAX, &limit) < 0) {
-		error = ctl_error_make(EXIT_USAGE, "invalid", "--limit is a number from 1 to %d",
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--limit must be a number from 1 to %d",
 				       LIMIT_MAX);
 		return ctl_fail(ctl, &error);
 	}

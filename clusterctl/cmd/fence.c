@@ -73,7 +73,7 @@ static void cell_tested(struct table *table, const json_t *fence)
 
 		table_cell_toned(table, TABLE_WARN, failed);
 	} else if (is_missing || !tested_ms)
-		table_cell_toned(table, TABLE_WARN, tested_ms ? "not for all" : "never");
+		table_cell_toned(table, TABLE_WARN, tested_ms ? "not for all nodes" : "never");
 	else
 		table_cell_toned(table, TABLE_GOOD, show_time(text, tested_ms));
 }
@@ -108,9 +108,9 @@ int cmd_fence_list(struct ctl *ctl, const struct cli_call *call)
 			     .columns = columns,
 			     .row = row_of_fence,
 			     .context = nodes,
-			     .empty = "There are no fence devices: no node's death can be proven, "
-				      "nothing fails "
-				      "over. clusterctl fence add adds one.",
+			     .empty = "There are no fence devices, so a failed node cannot be "
+				      "proven off and no VM fails over. Add one with clusterctl "
+				      "fence add.",
 		     });
 	json_decref(nodes);
 	return exit;

@@ -40,7 +40,8 @@ static json_t *targets_of(const struct cli_call *call)
 static struct ctl_error unknown_param(const char *name, const char *what, const char *near)
 {
 	return ctl_error_make(EXIT_USAGE, "invalid",
-			      "%s has no parameter %s;%s%s%s %s -o metadata shows all", name, what,
+			      "%s has no parameter %s;%s%s%s %s -o metadata lists its parameters",
+			      name, what,
 			      near ? " did you mean '" : "", near ? near : "", near ? "'?" : "",
 			      name);
 }
@@ -83,7 +84,7 @@ static bool agent_takes_secret(const struct fence_agent *agent, const char *name
 		line += *line == '\n';
 		if (!*key || fence_agent_takes(agent, key, &near))
 			continue;
-		what = mem_printf("of the name in line %u of the secret", n);
+		what = mem_printf("with the name given in line %u of the secret", n);
 		*ret_error = unknown_param(name, what, near);
 		return false;
 	}
@@ -101,9 +102,10 @@ static bool device_fits_node(const json_t *hosts, const char *device,
 	if (!owner || strcmp(owner, node) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "nothing was changed: fence device %s is to fence %s, but %s "
-				    "says that this is its own BMC or machine: it would cut the "
-				    "power of the wrong node. If you know better: --no-test",
+				    "nothing was changed: fence device %s is meant to fence %s, "
+				    "but %s reports that this is its own BMC or machine, so the "
+				    "device would power off the wrong node. To override this "
+				    "check, use --no-test",
 				    device, node, owner);
 	return false;
 }
@@ -177,8 +179,8 @@ static bool gives_password(const struct cli_call *call, size_t first)
 static int fence_change_finish(struct ctl *ctl, const struct cli_call *call,
 			       struct fence_prove *proving, json_t *nodes, json_t *verdict)
 {
-	_cleanup_(freep) char *done = mem_printf("%%s is %s; it protects nothing until it is "
-						 "tested: clusterctl fence test %s",
+	_cleanup_(freep) char *done = mem_printf("%%s is %s, but gives no protection until it is "
+						 "tested: run clusterctl fence test %s",
 						 proving->done, cli_word(call, 0));
 	struct change change = { .name = cli_word(call, 0), .done = done };
 	int exit;
@@ -214,7 +216,7 @@ int cmd_fence_add(struct ctl *ctl, const struct cli_call *call)
 
 	if (!cli_has(call, "node")) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "say which node the device fences: --node NODE");
+				       "specify the node that the device fences with --node NODE");
 		return ctl_fail(ctl, &error);
 	}
 	if (!read_agent_and_secret(call, cli_word(call, 1), false, &secret, &error))

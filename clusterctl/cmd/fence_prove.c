@@ -55,7 +55,7 @@ static int test_one(struct ctl *ctl, struct testing *testing, const char *node,
 	if (!verdict)
 		return test_unknown(test, ret_error);
 	if (!ctl->wait) {
-		ctl_say("operation %" JSON_INTEGER_FORMAT " has begun; not waiting for it", op);
+		ctl_say("operation %" JSON_INTEGER_FORMAT " has started; not waiting for it", op);
 		return EXIT_OK;
 	}
 	if (!wait_operation(ctl, op, &operation, ret_error))
@@ -74,14 +74,14 @@ static void say_failed(const struct testing *testing, const struct fence_prove *
 {
 	bool has_others = testing->nodes_n > 1;
 
-	ctl_say("%s is recorded, but protects nothing%s%s until it is mended: put that right and "
-		"clusterctl fence test %s%s%s, or, if it was told something wrong, clusterctl "
-		"fence set %s KEY=VALUE%s",
+	ctl_say("%s was saved, but gives no protection%s%s until it works: fix the problem and run "
+		"clusterctl fence test %s%s%s. If a parameter is wrong, run clusterctl fence set "
+		"%s KEY=VALUE%s",
 		testing->name, has_others ? " on " : "",
 		has_others ? buf_str(&testing->failed) : "", testing->name,
 		has_others ? " " : "", has_others ? testing->first : "", testing->name,
-		proving->has_password ? "" : ", and --ask-secret if it has a password: none was "
-					     "given");
+		proving->has_password ? "" : ". No password was given: add --ask-secret if the "
+					     "device needs one");
 }
 
 int fence_prove_run(struct ctl *ctl, const struct fence_prove *proving, json_t *verdict)
@@ -107,7 +107,7 @@ int fence_prove_run(struct ctl *ctl, const struct fence_prove *proving, json_t *
 	if (testing.failed_n)
 		say_failed(&testing, proving);
 	if (error.text) {
-		ctl_say("%s is recorded, but protects nothing until it is tested: clusterctl "
+		ctl_say("%s was saved, but gives no protection until it is tested: run clusterctl "
 			"fence test %s", testing.name, testing.name);
 		exit = ctl_fail(ctl, &error);
 	}

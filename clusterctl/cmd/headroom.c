@@ -74,9 +74,9 @@ static void show_plans(struct ctl *ctl, const json_t *plans)
 			table_cell(table, field_text(plan, "node"));
 			table_cell(table, field_text(item, "vm"));
 			if (field_lists(json_object_get(plan, "tied"), field_text(item, "vm")))
-				table_cell(table, "none: no other node may run it");
+				table_cell(table, "none: not allowed on any other node");
 			else
-				table_cell_toned(table, TABLE_BAD, "no place");
+				table_cell_toned(table, TABLE_BAD, "cannot be placed");
 		}
 	}
 	table_fit(table, ctl->width);
@@ -92,14 +92,15 @@ static void print_unplaced(const json_t *plans)
 		size_t n = count_without_room(plan);
 
 		if (*field_text(plan, "failover_waits"))
-			printf("If %s dies, its VMs do not restart by themselves: %s\n",
+			printf("If %s fails, its VMs will not restart automatically: %s\n",
 			       field_text(plan, "node"), field_text(plan, "failover_waits"));
 		if (*field_text(plan, "no_failover"))
-			printf("If %s dies, no VM restarts: %s\n", field_text(plan, "node"),
+			printf("If %s fails, no VM will restart: %s\n", field_text(plan, "node"),
 			       field_text(plan, "no_failover"));
 		else if (n)
-			printf("If %s dies, %zu VM%s no place; why: clusterctl plan restart "
-			       "%s\n", field_text(plan, "node"), n, n == 1 ? " has" : "s have",
+			printf("If %s fails, %zu VM%s nowhere to restart; to see why, run "
+			       "clusterctl plan restart %s\n",
+			       field_text(plan, "node"), n, n == 1 ? " has" : "s have",
 			       field_text(plan, "node"));
 	}
 }
@@ -130,7 +131,8 @@ int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 	}
 	show_plans(ctl, plans);
 	if (covered)
-		printf("Any node may die: every VM that others may run finds a place there.\n");
+		printf("Any one node can fail: every VM that is allowed on other nodes can restart "
+		       "on one of them.\n");
 	print_unplaced(plans);
 	json_decref(plans);
 	return covered ? EXIT_OK : EXIT_FAILED;

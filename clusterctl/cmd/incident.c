@@ -25,10 +25,10 @@ static const char *verdict_of(const json_t *incident)
 {
 	static const char *const verdicts[][2] = {
 		{ "off", "dead, proven off" },
-		{ "booted", "dead, has booted" },
-		{ "returned", "was cut off, ran on" },
+		{ "booted", "dead, rebooted" },
+		{ "returned", "was cut off, kept running" },
 		{ "removed", "removed" },
-		{ "forced", "not known" },
+		{ "forced", "unknown" },
 	};
 
 	if (is_down(incident))
@@ -46,11 +46,11 @@ static const char *verdict_of(const json_t *incident)
 static const char *end_of(const json_t *incident)
 {
 	static const char *const ends[][2] = {
-		{ "off", "it is dead, proven off" },
-		{ "booted", "it has booted" },
-		{ "removed", "that is over" },
-		{ "forced", "what came of it is not known" },
-		{ "went-on", "it was lost, which is an incident of its own" },
+		{ "off", "the node is dead, proven off" },
+		{ "booted", "the node rebooted" },
+		{ "removed", "the incident is over" },
+		{ "forced", "the outcome is unknown" },
+		{ "went-on", "the node was lost, which is a separate incident" },
 	};
 
 	if (!is_down(incident) && !is_storage(incident))
@@ -58,7 +58,8 @@ static const char *end_of(const json_t *incident)
 	for (size_t i = 0; i < ARRAY_SIZE(ends); i++)
 		if (field_is(incident, "end", ends[i][0]))
 			return ends[i][1];
-	return is_down(incident) ? "its clusterd is back" : "it reaches the volume again";
+	return is_down(incident) ? "clusterd on the node is back"
+				 : "the node can reach the volume again";
 }
 
 /* The longest time that a VM was down, and how many there are and still wait. */
@@ -143,7 +144,7 @@ int cmd_incident_list(struct ctl *ctl, const struct cli_call *call)
 		.columns = columns,
 		.right = 1u << 0 | 1u << 4,
 		.row = row_of_incident,
-		.empty = "There was no incident.",
+		.empty = "There are no incidents.",
 		.undated = true,
 	};
 	struct ctl_error error = { 0 };
@@ -168,8 +169,8 @@ static bool parse_id(const struct cli_call *call, uint64_t *ret_id, struct ctl_e
 	if (text_parse_uint(cli_word(call, 0), 1, UINT64_C(1) << 53, ret_id) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "'%s' is no incident: they have numbers; clusterctl incident "
-				    "list shows all", cli_word(call, 0));
+				    "'%s' is not an incident number; clusterctl incident list "
+				    "shows all incidents", cli_word(call, 0));
 	return false;
 }
 
@@ -199,11 +200,11 @@ line_at(struct table *table, json_int_t at_ms, const char *format, ...)
 static void line_of_what_is_done(struct table *table, const json_t *incident)
 {
 	if (is_down(incident))
-		line_at(table, 0, "nothing is done to it: its VMs run on, but none is started anew "
-				  "if it ends");
+		line_at(table, 0, "no action is taken: the node's VMs keep running, but are not "
+			"restarted if they stop");
 	if (is_storage(incident))
 		line_at(table, field_number(incident, "cut_ms"),
-			"it is cut off from the volume, so that its VMs can run elsewhere");
+			"the node is cut off from the volume, so that its VMs can run elsewhere");
 }
 
 /* Whether the node still wrote to a volume when it was declared lost. */
@@ -217,7 +218,7 @@ static void line_of_pulse(struct table *table, const json_t *incident)
 			 : mem_strdup("");
 
 	if (*volume)
-		line_at(table, 0, "its heartbeat on volume %s moved%s", volume, until);
+		line_at(table, 0, "its heartbeat on volume %s continued%s", volume, until);
 }
 
 static void lines_of_tries(struct table *table, const json_t *incident)
@@ -235,9 +236,9 @@ static void lines_of_tries(struct table *table, const json_t *incident)
 				  : mem_strdup("");
 
 		line_at(table, field_number(row, "first_ms"), "%s%s%s%s: %s",
-			!*device		     ? "an administrator's word"
-			: field_true(row, "asked") ? "asked whether it is off: "
-						     : "power was to be cut: ", device, count,
+			!*device		     ? "confirmation by an administrator"
+			: field_true(row, "asked") ? "power status query through "
+						     : "power-off attempt through ", device, count,
 			field_true(row, "off") ? " (proof)" : "", field_text(row, "text"));
 	}
 }
@@ -252,19 +253,20 @@ static void line_of_vm(struct table *table, const json_t *incident, const json_t
 	text_format_ms(took, (uint64_t)up_ms);
 	text_format_ms(budget, (uint64_t)budget_ms);
 	if (up_ms)
-		show_linef(table, name, "runs on %s after %s (%s %s); free to start after %.1f s",
+		show_linef(table, name,
+			   "running on %s after %s (%s %s); cleared to start after %.1f s",
 			   field_text(vm, "node_name"), took,
 			   up_ms > budget_ms ? "LATE, budget" : "budget", budget,
 			   (double)free_ms / 1000);
 	else if (free_ms && field_true(vm, "awaited"))
-		show_linef(table, name, "waits to be started since +%.1f s; clusterctl vm show %s",
+		show_linef(table, name, "waiting to start since +%.1f s; see clusterctl vm show %s",
 			   (double)free_ms / 1000, name);
 	else if (free_ms)
-		show_line(table, name, "is not to run any more");
+		show_line(table, name, "is no longer meant to run");
 	else if (field_is(incident, "end", "open") && is_down(incident))
-		show_line(table, name, "runs on there, as far as is known");
+		show_line(table, name, "still running on that node, as far as is known");
 	else if (field_is(incident, "end", "open"))
-		show_line(table, name, "waits until its node is back, or proven off");
+		show_line(table, name, "waiting until its node is back or proven off");
 	else
 		show_line(table, name, "stayed where it was");
 }
@@ -320,8 +322,8 @@ int cmd_incident_show(struct ctl *ctl, const struct cli_call *call)
 	if (!incident) {
 		error = id ? ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "there is no incident %s; clusterctl incident list "
-					    "shows all", cli_word(call, 0))
-			   : ctl_error_make(EXIT_NO_SUCH, "no-such", "there was no incident");
+					    "shows all incidents", cli_word(call, 0))
+			   : ctl_error_make(EXIT_NO_SUCH, "no-such", "there are no incidents");
 		return ctl_fail(ctl, &error);
 	}
 	if (ctl->json)
@@ -335,7 +337,8 @@ int cmd_incident_show(struct ctl *ctl, const struct cli_call *call)
 
 static int incident_send_answer(struct ctl *ctl, const struct cli_call *call, bool approve)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "incident %s is answered" };
+	struct change change = { .name = cli_word(call, 0), .done = "your decision on incident %s "
+		"was recorded" };
 	struct ctl_error error = { 0 };
 	uint64_t id;
 

@@ -61,9 +61,9 @@ static bool read_token(struct joining *joining, struct ctl_error *ret_error)
 	*ret_error = ctl_error_make(
 		EXIT_USAGE, "invalid",
 		error == -EBADMSG
-			? "a character of the token is wrong: copy it once more"
-			: "--token wants the token that clusterctl token gives on a node of the "
-			  "cluster, a word of %d letters and digits",
+			? "the token contains a wrong character: copy it again"
+			: "--token requires a token of %d letters and digits: run clusterctl token "
+			  "on a cluster node to get one",
 		TOKEN_TEXT_SIZE - 1);
 	return false;
 }
@@ -139,7 +139,7 @@ static bool join_run_precheck(struct joining *joining, json_t **ret_validation,
 				ret_error);
 	joining->setup.wanted = NULL;
 	if (good) {
-		ctl_say("this machine looks at itself");
+		ctl_say("checking this machine");
 		*ret_validation = precheck_judge(&fit, joining->setup.conf,
 						 field_text(wanted, "node"), ret_error);
 	}
@@ -162,8 +162,9 @@ static int join_check_only(struct joining *joining)
 		ctl_print_json(json_incref(validation));
 	else
 		validation_print(joining->ctl, validation);
-	ctl_say(failed ? "it could join cluster %s, and would be no good node: see what failed"
-		       : "it can join cluster %s: the same command without --check",
+	ctl_say(failed ? "this machine could join cluster %s, but would not work properly as a "
+			 "node: see the failed checks"
+		       : "this machine can join cluster %s: repeat the command without --check",
 		joining->setup.cluster);
 	json_decref(validation);
 	return failed ? EXIT_FAILED : EXIT_OK;
@@ -280,9 +281,10 @@ static void say_inherited(const json_t *fences, const char *node)
 		const char *name = field_text(fence, "name");
 
 		if (is_inherited(target))
-			ctl_say("not protected yet: fence device %s was for the old %s; see that "
-				"it switches this machine, then clusterctl fence test %s %s "
-				"--seen, or clusterctl fence remove %s and fence add",
+			ctl_say("not protected yet: fence device %s was set up for the old %s. "
+				"Check that it controls this machine's power and run clusterctl "
+				"fence test %s %s --seen, or replace it with clusterctl fence "
+				"remove %s and fence add",
 				name, node, name, node, name);
 	}
 }
@@ -301,8 +303,9 @@ static void say_unprotected(struct ctl *ctl, const char *node, bool replaces)
 	if (replaces)
 		say_inherited(fences, node);
 	if (!has_device(fences, node))
-		ctl_say("not protected yet: if %s dies, its VMs start elsewhere only when it is "
-			"proven off: clusterctl fence add NAME AGENT --node %s KEY=VALUE ...",
+		ctl_say("not protected yet: if %s fails, its VMs restart elsewhere only after it "
+			"is proven off. Add a fence device: clusterctl fence add NAME AGENT --node "
+			"%s KEY=VALUE ...",
 			node, node);
 	if (*field_text(json_object_get(status, "quorum"), "weak"))
 		ctl_say("not protected yet: %s",
@@ -310,7 +313,7 @@ static void say_unprotected(struct ctl *ctl, const char *node, bool replaces)
 	if (*field_text(status, "room"))
 		ctl_say("not protected yet: %s", field_text(status, "room"));
 	if (*field_text(status, "power_loss"))
-		ctl_say("not protected on power loss: %s", field_text(status, "power_loss"));
+		ctl_say("not protected against power loss: %s", field_text(status, "power_loss"));
 	json_decref(status);
 	json_decref(fences);
 }
@@ -369,7 +372,7 @@ int cmd_join(struct ctl *ctl, const struct cli_call *call)
 	 * A machine with all its files no longer needs the other node; its token may have expired.
 	 */
 	if (setup_resume(&joining.setup, "join", joining.mark, &wanted))
-		ctl_say("going on as %s of cluster %s", field_text(wanted, "node"),
+		ctl_say("resuming the join as node %s of cluster %s", field_text(wanted, "node"),
 			joining.setup.cluster);
 	else if (!join_enter_cluster(&joining, &wanted, &error)) {
 		setup_close(&joining.setup);

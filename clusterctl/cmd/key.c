@@ -32,7 +32,7 @@ int cmd_key_list(struct ctl *ctl, const struct cli_call *call)
 	static const char *const columns[] = { "KEY", "ROLE", "UNTIL", "FROM", "ADDED BY", NULL };
 	static const struct show_list list = {
 		.verb = "keys", .columns = columns, .row = row_of_key, .undated = true,
-		.empty = "There are no keys: clusterctl key add makes one.",
+		.empty = "There are no keys: create one with clusterctl key add.",
 	};
 
 	return show_list(ctl, &list);
@@ -75,7 +75,7 @@ int cmd_key_add(struct ctl *ctl, const struct cli_call *call)
 	else if (cli_has(call, "for") && (text_parse_duration(cli_value(call, "for"), &ms) < 0 ||
 					  !ms || ms > DAYS_MAX * DAY_MS))
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--for must be a time like 90d, at most %dd", DAYS_MAX);
+				       "--for must be a duration like 90d, at most %dd", DAYS_MAX);
 	if (error.code)
 		return ctl_fail(ctl, &error);
 	if (secret)
@@ -86,7 +86,7 @@ int cmd_key_add(struct ctl *ctl, const struct cli_call *call)
 				       "role", role, "sha256", sum, "until_ms", until_ms,
 				       "networks", networks_of(call)), &verdict, &error))
 		return ctl_fail(ctl, &error);
-	ctl_say("Key %s has the role %s until %s. Its secret is shown only now:",
+	ctl_say("Key %s has the role %s until %s. Its secret is shown only this once:",
 		cli_word(call, 0), role, show_time(time, until_ms));
 	if (ctl->json)
 		return ctl_print_json(json_pack("{s:s,s:I}", "key", secret, "until_ms", until_ms));

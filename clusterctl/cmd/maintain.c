@@ -50,7 +50,7 @@ static void show_hindrances(struct ctl *ctl, struct table *head, const json_t *r
 static void add_step_cell(struct table *table, const json_t *turn, bool is_cancelled)
 {
 	if (is_cancelled && field_is(turn, "step", "waiting"))
-		table_cell(table, "not begun");
+		table_cell(table, "not started");
 	else
 		table_cellf(table, "%s%s%s",
 			    is_cancelled && is_midway(turn) ? "cancelled while " : "",
@@ -109,7 +109,8 @@ int cmd_maintain_status(struct ctl *ctl, const struct cli_call *call)
 	else if (json_is_object(run))
 		show_maintenance(ctl, run);
 	else
-		ctl_say("There has been no maintenance: clusterctl maintain start begins one.");
+		ctl_say("No maintenance has been run yet: start one with clusterctl maintain "
+			"start.");
 	return field_is(run, "state", "stopped") ? EXIT_FAILED : EXIT_OK;
 }
 
@@ -124,7 +125,9 @@ static int ask_maintenance(struct ctl *ctl, const char *what, const char *done)
 
 int cmd_maintain_pause(struct ctl *ctl, const struct cli_call *call)
 {
-	return ask_maintenance(ctl, "pause", "no further node begins until maintain resume");
+	return ask_maintenance(ctl, "pause",
+			       "maintenance will not start on any more nodes until you run "
+			       "maintain resume");
 }
 
 static bool is_skipped(const json_t *status, const json_t *node)
@@ -149,13 +152,13 @@ static void say_drained_nodes(struct ctl *ctl, bool only_skipped)
 		return;
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		if (field_true(node, "drained") && (!only_skipped || is_skipped(status, node)))
-			ctl_say("%s stays drained until clusterctl node resume %s",
+			ctl_say("%s stays drained until you run clusterctl node resume %s",
 				field_text(node, "name"), field_text(node, "name"));
 }
 
 int cmd_maintain_resume(struct ctl *ctl, const struct cli_call *call)
 {
-	int exit = ask_maintenance(ctl, "resume", "the maintenance goes on");
+	int exit = ask_maintenance(ctl, "resume", "the maintenance continues");
 
 	/* The next node may be drained by now, and the maintenance resumes that one itself. */
 	if (exit == EXIT_OK && cli_has(call, "skip"))

@@ -26,24 +26,26 @@ static bool read_order(const struct cli_call *call, json_t **ret, struct ctl_err
 	uint64_t soak_ms = 0, parallel = 1;
 
 	if (cli_has(call, "packages") && *(cli_value(call, "run") ?: ""))
-		return refuse_usage(ret_error, "--packages and --run exclude each other; "
-					       "--before and --after add a command to either");
+		return refuse_usage(ret_error,
+				    "--packages and --run cannot be used together; use --before or "
+				    "--after to add a command to either");
 	if (strcmp(reboot, "auto") && strcmp(reboot, "yes") && strcmp(reboot, "no"))
 		return refuse_usage(ret_error, "--reboot must be auto, yes or no");
 	if (cli_has(call, "soak") &&
 	    (text_parse_duration(cli_value(call, "soak"), &soak_ms) < 0 || soak_ms > SOAK_MAX_MS))
-		return refuse_usage(ret_error, "--soak must be a time like 24h, at most 30d");
+		return refuse_usage(ret_error, "--soak must be a duration like 24h, at most 30d");
 	if (cli_has(call, "parallel") &&
 	    text_parse_uint(cli_value(call, "parallel"), 1, 64, &parallel) < 0)
 		return refuse_usage(ret_error, "--parallel must be a number of nodes");
 	if (cli_has(call, "at") && !*cli_value(call, "at"))
-		return refuse_usage(ret_error, "--at is empty: write 02:00, or 'sun 02:00'");
+		return refuse_usage(ret_error,
+				    "--at is empty: specify a time like 02:00 or 'sun 02:00'");
 	*ret = json_pack("{s:b,s:s,s:s,s:s,s:s,s:i,s:i,s:[]}", "packages",
 			 cli_has(call, "packages"), "run", cli_value(call, "run") ?: "", "before",
 			 cli_value(call, "before") ?: "", "after", cli_value(call, "after") ?: "",
 			 "reboot", reboot, "soak_s", (int)(soak_ms / 1000), "parallel",
 			 (int)parallel, "turns");
-	return *ret || refuse_usage(ret_error, "a command must be UTF-8");
+	return *ret || refuse_usage(ret_error, "commands must be valid UTF-8 text");
 }
 
 static bool takes_vms(const json_t *node)
@@ -99,14 +101,15 @@ static bool is_bound(const json_t *vm)
 static const char *fate_of(const json_t *vm, const json_t *order)
 {
 	if (field_is(vm, "drain", "leave"))
-		return field_is(order, "reboot", "no") ? "stays on its node while that is patched"
-						       : "is shut down if its node reboots";
+		return field_is(order, "reboot", "no") ? "stays on its node while the node is "
+							 "patched"
+						       : "will be shut down if its node reboots";
 	if (is_bound(vm))
-		return "cannot leave its node, so the maintenance stops there: stop it, or set "
-		       "drain=leave";
+		return "cannot leave its node, so the maintenance will stop there: stop the VM, or "
+		       "set drain=leave";
 	if (field_is(vm, "drain", "stop"))
-		return "is shut down, and started on another node";
-	return field_is(vm, "drain", "quick") ? "is saved and restored, twice" : NULL;
+		return "will be shut down and started on another node";
+	return field_is(vm, "drain", "quick") ? "will be saved and restored twice" : NULL;
 }
 
 /* The plan of the node's drain, as things are now. fate_of() has said what settings cause. */
@@ -121,7 +124,7 @@ static void warn_of_stayers(struct cluster_model *model, const char *node, const
 		json_array_foreach(vms, j, vm)
 			if (field_is(vm, "name", field_text(item, "vm")) && !is_bound(vm))
 				json_array_append_new(warnings, json_sprintf("VM %s cannot leave "
-					"%s, so the maintenance stops there: %s",
+					"%s, so the maintenance will stop there: %s",
 					field_text(vm, "name"), node, field_text(item, "why")));
 	json_array_extend(warnings, json_object_get(stayers, "split"));
 }
@@ -146,29 +149,31 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *sta
 		const char *name = field_text(node, "name");
 
 		if (field_true(node, "drained"))
-			json_array_append_new(warnings, json_sprintf("%s is drained, and stays so "
-				"until clusterctl node resume", name));
+			json_array_append_new(warnings, json_sprintf("%s is drained, and stays "
+				"drained until you run clusterctl node resume", name));
 		if (i == 0 && !takes_vms(node))
-			json_array_append_new(warnings, json_sprintf("%s comes first, and has no "
-				"guests that would try the patches", name));
+			json_array_append_new(warnings, json_sprintf("%s is patched first, but has "
+				"no VMs that would test the patches", name));
 		json_array_append_new(names, json_string(name));
 		json_array_foreach(vms, j, vm)
 			if (field_is(vm, "owner_name", name) && fate_of(vm, order))
 				json_array_append_new(warnings, json_sprintf("VM %s %s",
 					field_text(vm, "name"), fate_of(vm, order)));
 			else if (field_is(vm, "owner_name", name) && *field_text(vm, "not_live"))
-				json_array_append_new(warnings, json_sprintf("VM %s may not be "
-					"moved live: %s", field_text(vm, "name"),
+				json_array_append_new(warnings, json_sprintf("live migration of VM "
+					"%s may not be possible: %s", field_text(vm, "name"),
 					field_text(vm, "not_live")));
 		warn_of_stayers(model, name, vms, warnings);
 	}
 	if (field_is(soak, "state", "running") && !soak_record_is_silent(soak))
-		json_array_append_new(warnings, json_string("validate guests is running, and a "
-			"drain or reboot causes faults in it: first clusterctl validate guests "
-			"stop"));
+		json_array_append_new(warnings, json_string("validate guests is running, and would "
+							    "report a drain or reboot as a fault: "
+							    "run clusterctl validate guests stop "
+							    "first"));
 	flaws_of_cluster(ctl, flaws);
 	json_object_foreach(flaws, key, text)
-		json_array_append_new(warnings, json_sprintf("it stops unless this is mended: %s",
+		json_array_append_new(warnings, json_sprintf("the maintenance will stop unless "
+							     "this is fixed: %s",
 							     json_string_value(text)));
 	return json_pack("{s:b,s:o,s:o}", "plan", true, "nodes", names, "warnings", warnings);
 }
@@ -177,27 +182,30 @@ static void say_plan(const struct cli_call *call, const json_t *order, const jso
 {
 	_cleanup_(freep) char *nodes = show_texts(json_object_get(plan, "nodes"));
 
-	ctl_say("%s%s, these nodes take turns: %s. Each", cli_has(call, "at") ? "At " : "Now",
+	ctl_say("%s%s, maintenance starts on these nodes in turn: %s. Each node",
+		cli_has(call, "at") ? "At " : "Now",
 		cli_value(call, "at") ?: "", nodes);
 	if (cli_has(call, "before"))
 		ctl_say("  runs: %s", cli_value(call, "before"));
-	ctl_say("  moves its VMs away");
+	ctl_say("  moves its VMs to other nodes");
 	if (cli_has(call, "packages"))
-		ctl_say("  upgrades its packages, to the versions that the first node gets");
+		ctl_say("  upgrades its packages to the same versions as the first node");
 	if (cli_has(call, "run"))
 		ctl_say("  runs: %s", cli_value(call, "run"));
 	if (field_is(order, "reboot", "yes"))
 		ctl_say("  reboots");
 	if (field_is(order, "reboot", "auto"))
-		ctl_say("  reboots if it has /run/reboot-required, or a kernel or initrd newer "
-			"than its boot (--reboot auto)");
+		ctl_say("  reboots if /run/reboot-required exists, or a kernel or initrd is newer "
+			"than its last boot (--reboot auto)");
 	ctl_say("  is checked, and takes its VMs back");
 	if (cli_has(call, "after"))
 		ctl_say("  runs: %s", cli_value(call, "after"));
 	if (field_number(order, "soak_s"))
-		ctl_say("After the first node it waits for %s.", cli_value(call, "soak"));
+		ctl_say("After the first node, the maintenance waits for %s.",
+			cli_value(call, "soak"));
 	if (field_number(order, "parallel") > 1)
-		ctl_say("After the first, up to %s go at a time.", cli_value(call, "parallel"));
+		ctl_say("After the first node, up to %s nodes are handled at a time.",
+			cli_value(call, "parallel"));
 	change_warn(plan);
 }
 
@@ -210,7 +218,8 @@ static json_t *request_of(const struct cli_call *call, json_t *order, bool is_pl
 int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call)
 {
 	static const struct change change = {
-		.name = "", .done = "the cluster does it by itself: see clusterctl maintain status",
+		.name = "", .done = "the cluster runs the maintenance automatically: see "
+				    "clusterctl maintain status",
 	};
 	json_auto_t *order = NULL, *status = NULL, *vms = NULL, *verdict = NULL, *plan = NULL;
 	struct ctl_error error;

@@ -68,7 +68,8 @@ static int keep_textfile(struct ctl *ctl, const char *path, uint64_t every_ms)
 		if (r < 0) {
 			ctl_error_free(&error);
 			error = ctl_error_make(EXIT_FAILED, "invalid", "cannot write %s: %s", path,
-					       r == -EINVAL ? "it is no plain file" : strerror(-r));
+					       r == -EINVAL ? "it is not a regular file"
+							    : strerror(-r));
 		}
 		if (r < 0 || !every_ms)
 			return error.text ? ctl_fail(ctl, &error) : EXIT_OK;
@@ -87,7 +88,7 @@ int cmd_metrics(struct ctl *ctl, const struct cli_call *call)
 
 	if (every && (!path || text_parse_duration(every, &every_ms) < 0 || every_ms < 1000)) {
 		error = ctl_error_make(EXIT_USAGE, "usage",
-				       "--every needs a time of 1s or more, and --output");
+				       "--every requires --output and an interval of at least 1s");
 		return ctl_fail(ctl, &error);
 	}
 	if (path)

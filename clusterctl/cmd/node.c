@@ -91,7 +91,7 @@ int cmd_node_list(struct ctl *ctl, const struct cli_call *call)
 				      .right = 1u << 3 | 1u << 4 | 1u << 5,
 				      .row = row_of_node,
 				      .context = fences,
-				      .empty = "This node has not learnt of a cluster yet.",
+				      .empty = "This node has no information about a cluster yet.",
 			      });
 	json_decref(fences);
 	return exit;
@@ -135,27 +135,28 @@ static void line_of_self_fence(struct table *table, const json_t *node)
 
 	if (field_number(node, "self_fences") > 1)
 		show_linef(table, "self-fence",
-			   "not armed: it has ended its VMs itself %" JSON_INTEGER_FORMAT
-			   " times in a row; see to its network, then clusterctl node resume %s",
+			   "not armed: the node has killed its own VMs %" JSON_INTEGER_FORMAT " "
+			   "times in a row; check its network, then run clusterctl node resume %s",
 			   field_number(node, "self_fences"), field_text(node, "name"));
 	else if (!json_is_object(fence))
 		return;
 	else if (is_armed(node))
 		show_linef(table, "self-fence",
-			   "armed: its VMs end %s after it was heard last; watchdog %s, %s%s%s",
+			   "armed: its VMs are killed %s after the last contact; watchdog %s, "
+			   "%s%s%s",
 			   text_format_ms(lease, (uint64_t)field_number(fence, "lease_ms")),
 			   field_text(fence, "device"),
 			   text_format_ms(watchdog, (uint64_t)field_number(fence, "watchdog_ms")),
-			   field_true(fence, "weak") ? " (weak: it dies with the kernel)" : "",
+			   field_true(fence, "weak") ? " (weak: it fails if the kernel hangs)" : "",
 			   has_failed_watchdog(node)
-				   ? "; that did not reset the node when it was tried out, so "
-				     "nobody counts on it"
+				   ? "; the watchdog did not reset the node in a test, so the "
+				     "cluster does not rely on it"
 				   : "");
 	else
 		show_linef(table, "self-fence", "not armed: %s",
 			   *field_text(fence, "why")
 				   ? field_text(fence, "why")
-				   : "clusterd-watchdog does not run there");
+				   : "clusterd-watchdog is not running on the node");
 }
 
 /* The lines below come from a daemon that is silent now. */
@@ -169,10 +170,10 @@ static void line_of_age(struct table *table, const json_t *node)
 		return;
 	if (as_of_ms)
 		show_linef(table, "last known",
-			   "what follows is as of %s; it may be otherwise now",
+			   "the details below are from %s and may be out of date",
 			   show_time(time, as_of_ms));
 	else
-		show_line(table, "last known", "what follows is old; it may be otherwise now");
+		show_line(table, "last known", "the details below may be out of date");
 }
 
 static void lines_of_facts(struct table *table, const json_t *facts)
@@ -214,7 +215,7 @@ static void line_of_state(struct table *table, const json_t *node)
 	char since[SHOW_TIME_SIZE];
 
 	if (unseen && !since_ms)
-		show_line(table, "state", "not seen since clusterd began on this node");
+		show_line(table, "state", "not seen since clusterd started on this node");
 	else
 		show_linef(table, "state", "%.*s since %s%s", first, text,
 			   show_time(since, since_ms), text + first);
@@ -240,7 +241,7 @@ static void line_of_pages(struct table *table, const json_t *node, const char *s
 	char used[TEXT_QUANTITY_SIZE], all[TEXT_QUANTITY_SIZE];
 
 	if (all_mib > 0)
-		show_linef(table, "huge pages", "%s used by VMs of %s in pages of %s",
+		show_linef(table, "huge pages", "VMs use %s of %s, page size %s",
 			   text_format_mib(used, (uint64_t)field_number(node, uses)),
 			   text_format_mib(all, (uint64_t)all_mib), size);
 }
@@ -255,9 +256,10 @@ static void line_of_ring(struct table *table, const json_t *node)
 	if (!json_is_object(ring))
 		return;
 	show_linef(table, "corosync", "%s; %s%s%s", links,
-		   !field_true(ring, "in_force") ? "not to be started yet: not all nodes know it"
-		   : field_true(ring, "current") ? "works with the last corosync.conf"
-						 : "has yet to take the last corosync.conf",
+		   !field_true(ring, "in_force") ? "do not start it yet: not all nodes know about "
+						   "this node"
+		   : field_true(ring, "current") ? "uses the latest corosync.conf"
+						 : "has not loaded the latest corosync.conf yet",
 		   *why ? ": " : "", why);
 }
 
@@ -269,7 +271,7 @@ static void line_of_migration(struct table *table, const json_t *node)
 	if (address)
 		show_line(table, "migration",
 			  *address ? address
-				   : "no VM can come or go live: it has no address in "
+				   : "no live migration to or from this node: it has no address in "
 				     "migration.network");
 }
 
@@ -300,17 +302,17 @@ static void print_node(struct ctl *ctl, const json_t *node, const json_t *fences
 	show_line(table, "fence",
 		  *devices            ? devices
 		  : is_provable(node) ? "none"
-				      : "none: its death can not be proven");
+				      : "none: the node cannot be proven off if it fails");
 	line_of_self_fence(table, node);
 	show_linef(table, "vms", "%" JSON_INTEGER_FORMAT "%s%s", field_number(node, "vms"),
 		   field_number(node, "vms") ? ": clusterctl vm list " : "",
 		   field_number(node, "vms") ? field_text(node, "name") : "");
 	if (field_number(node, "feature_max"))
-		show_linef(table, "feature level", "knows up to %" JSON_INTEGER_FORMAT,
+		show_linef(table, "feature level", "supports up to %" JSON_INTEGER_FORMAT,
 			   field_number(node, "feature_max"));
 	line_of_age(table, node);
 	if (memory > 0)
-		show_linef(table, "memory", "%s used by VMs of %s",
+		show_linef(table, "memory", "VMs use %s of %s",
 			   text_format_mib(used, (uint64_t)field_number(node, "memory_used_mib")),
 			   text_format_mib(all, (uint64_t)memory));
 	line_of_pages(table, node, "2 MiB", "pages_2m_mib", "pages_2m_used_mib");
@@ -371,13 +373,14 @@ int cmd_node_add(struct ctl *ctl, const struct cli_call *call)
 
 	if (!address || !*address) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "the node needs an address: give --address with a host "
-				       "name or an IP address that the other nodes reach");
+				       "the node needs an address: use --address with a host name "
+				       "or IP address that the other nodes can reach");
 		return ctl_fail(ctl, &error);
 	}
 	if (id && text_parse_uint(id, 1, NODE_ID_MAX, &number) < 0) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "'%s' is no node id: give Corosync's nodeid, 1 to %d", id,
+				       "'%s' is not a valid node ID: specify the Corosync nodeid, "
+				       "from 1 to %d", id,
 				       NODE_ID_MAX);
 		return ctl_fail(ctl, &error);
 	}

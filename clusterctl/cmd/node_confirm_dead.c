@@ -31,8 +31,9 @@ static bool preview_failover(struct ctl *ctl, const char *name, json_int_t incar
 		if (ret_error->exit != EXIT_NO_QUORUM)
 			return false;
 		ctl_error_free(ret_error);
-		ctl_say("What follows is not known: there is no quorum. Of two nodes, the one that "
-			"is left goes on alone by this, and starts the VMs of %s", name);
+		ctl_say("The effects cannot be previewed, because there is no quorum. In a "
+			"two-node cluster, the remaining node will continue alone and start the "
+			"VMs of %s", name);
 		return true;
 	}
 	ctl_say("%s", field_text(verdict, "text"));
@@ -46,9 +47,10 @@ static bool is_written_again(const char *name)
 
 	if (!confirm_can_ask(option))
 		return false;
-	ctl_say("Nobody checks this. If %s still runs, its VMs run twice and destroy their disks: "
-		"look at the machine itself, it must have no power.", name);
-	return confirm_ask("Write the name of the node that is off", name);
+	ctl_say("The cluster does not verify this. If %s is still running, its VMs will run twice "
+		"and destroy their disks: check on the machine itself that its power is off.",
+		name);
+	return confirm_ask("Type the name of the node to confirm that it is off", name);
 }
 
 static bool yes_fits(const struct cli_call *call, const char *name, struct ctl_error *ret_error)
@@ -57,7 +59,8 @@ static bool yes_fits(const struct cli_call *call, const char *name, struct ctl_e
 
 	if (!cli_has(call, "yes") || strcmp(cli_value(call, "yes"), wanted) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--yes takes '%s' here, not '%s'",
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "--yes must be followed by '%s', not '%s'",
 				    wanted, cli_value(call, "yes"));
 	return false;
 }
@@ -65,7 +68,7 @@ static bool yes_fits(const struct cli_call *call, const char *name, struct ctl_e
 int cmd_node_confirm_dead(struct ctl *ctl, const struct cli_call *call)
 {
 	const char *name = cli_word(call, 0);
-	struct change change = { .name = name, .done = "%s is taken for off" };
+	struct change change = { .name = name, .done = "%s is now considered powered off" };
 	struct ctl_error error = { 0 };
 	json_t *node = NULL;
 	json_int_t incarnation;

@@ -28,12 +28,12 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 	}
 	json = plan_query_stayers(snapshot, name, shutdown);
 	json_array_foreach(json_object_get(json, "unplaced"), i, item)
-		ctl_say(shutdown ? "%s cannot leave %s, so it is stopped unless it has "
+		ctl_say(shutdown ? "%s cannot leave %s, so it will be stopped unless it has "
 				   "managed=no: %s"
 				 : "%s has to stay on %s: %s",
 			field_text(item, "vm"), name, field_text(item, "why"));
 	json_array_foreach(json_object_get(json, "left"), i, item)
-		ctl_say("%s stays on %s: it is set drain=leave", json_string_value(item), name);
+		ctl_say("%s stays on %s because it has drain=leave", json_string_value(item), name);
 	json_array_foreach(json_object_get(json, "split"), i, item)
 		ctl_say("Warning: %s", json_string_value(item));
 	json_decref(json);
@@ -53,12 +53,13 @@ static void say_not_live(struct ctl *ctl, const char *node)
 		if (!field_is(vm, "owner_name", node))
 			continue;
 		if (*field_text(vm, "not_live"))
-			ctl_say("%s may not be moved live: %s", field_text(vm, "name"),
+			ctl_say("live migration of %s may not be possible: %s",
+				field_text(vm, "name"),
 				field_text(vm, "not_live"));
 		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live") &&
 			 field_is(vm, "wanted", "running") && !field_true(vm, "no_ha"))
-			ctl_say("%s may move by post-copy, in which the failure of either node "
-				"restarts it", field_text(vm, "name"));
+			ctl_say("%s may migrate with post-copy, during which a failure of either "
+				"node restarts the VM", field_text(vm, "name"));
 	}
 	json_decref(vms);
 }
@@ -138,7 +139,7 @@ static char *node_to_drain(struct ctl *ctl, const struct cli_call *call,
 		return mem_strdup(cli_word(call, 0));
 	if (!cli_has(call, "shutdown"))
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "say which node: clusterctl node list shows all");
+					    "specify a node: clusterctl node list shows all nodes");
 	else if (ctl_ask_object(ctl, ctl_request("status"), &status, ret_error))
 		name = mem_strdup(field_text(json_object_get(status, "node"), "name"));
 	json_decref(status);
@@ -171,7 +172,8 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 	if (deadline && (text_parse_duration(deadline, &ms) < 0 || !ms || ms % 1000 ||
 			 ms > UINT64_C(7) * 86400 * 1000)) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--deadline is a time like 30m, at most 7d, not '%s'",
+				       "--deadline must be a duration like 30m, at most 7d, not "
+				       "'%s'",
 				       deadline);
 		return ctl_fail(ctl, &error);
 	}
@@ -204,14 +206,14 @@ static void say_not_up(struct ctl *ctl, const char *name)
 		ctl_error_free(&error);
 	text = field_text(node, "state_text");
 	if (node && !field_is(node, "state", "up"))
-		ctl_say("But it is not up now (%s): it takes VMs when it is.",
+		ctl_say("However, the node is not up (%s): it will accept VMs once it is up.",
 			*text ? text : field_text(node, "state"));
 	json_decref(node);
 }
 
 int cmd_node_resume(struct ctl *ctl, const struct cli_call *call)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "%s takes VMs again" };
+	struct change change = { .name = cli_word(call, 0), .done = "%s accepts VMs again" };
 	int exit = change_command(ctl, "node_resume",
 				  json_pack("{s:s, s:b}", "name", change.name, "failback",
 					    cli_has(call, "failback")),

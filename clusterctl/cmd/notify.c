@@ -37,8 +37,8 @@ int cmd_notify_list(struct ctl *ctl, const struct cli_call *call)
 	return show_list(ctl, &(struct show_list){
 		.verb = "channels", .columns = columns, .right = 1 << 2, .row = row_of_channel,
 		.undated = true,
-		.empty = "There are no channels: nobody is told of problems. "
-			 "clusterctl notify add adds one.",
+		.empty = "There are no notification channels, so nobody is notified of problems. "
+			 "Add one with clusterctl notify add.",
 	});
 }
 
@@ -51,7 +51,8 @@ static json_t *channel_request(const char *what, const struct cli_call *call)
 /* kind: NULL for a channel that exists. */
 static int channel_save(struct ctl *ctl, const struct cli_call *call, const char *kind)
 {
-	struct change change = { cli_word(call, 0), "Saved; try it: clusterctl notify test %s" };
+	struct change change = { cli_word(call, 0),
+				 "Saved; test the channel with clusterctl notify test %s" };
 	_cleanup_(secret_wipe) struct buf secret = { 0 };
 	struct ctl_error error = { 0 };
 	json_t *request;
@@ -113,7 +114,7 @@ static bool collect_tests(const json_t *nodes, const json_t *tests, json_t *resu
 		complete &= test != NULL;
 		json_array_append_new(results, json_pack("{s:s,s:s}", "node_name", name, "problem",
 			test ? field_text(test, "problem")
-			     : "no answer; see journalctl -u clusterd there"));
+			     : "no response; see journalctl -u clusterd on that node"));
 	}
 	return complete;
 }
@@ -128,7 +129,7 @@ static int report_tests(struct ctl *ctl, json_t *results)
 		const char *problem = field_text(result, "problem");
 
 		ctl_say("%s %s%s", field_text(result, "node_name"),
-			*problem ? "cannot send: " : "has sent the test", problem);
+			*problem ? "cannot send: " : "sent the test notification", problem);
 		if (*problem)
 			exit = EXIT_FAILED;
 	}
@@ -140,7 +141,8 @@ static int report_tests(struct ctl *ctl, json_t *results)
 int cmd_notify_test(struct ctl *ctl, const struct cli_call *call)
 {
 	json_auto_t *verdict = NULL, *nodes = NULL, *results = json_array();
-	struct change change = { cli_word(call, 0), "each node sends a test by %s" };
+	struct change change = { cli_word(call, 0),
+				 "each node is sending a test notification through %s" };
 	uint64_t end_ms = ctl->end_ms ? ctl->end_ms : clock_ms() + TEST_WAIT_MS;
 	struct ctl_error error = { 0 };
 

@@ -80,7 +80,7 @@ int cmd_operation_list(struct ctl *ctl, const struct cli_call *call)
 				      .columns = columns,
 				      .right = 1u << 0,
 				      .row = row_of_operation,
-				      .empty = "There were no operations yet.",
+				      .empty = "There are no operations yet.",
 				      .undated = true,
 			      });
 }
@@ -96,8 +96,8 @@ static bool parse_id(const struct cli_call *call, json_int_t *ret_id, struct ctl
 		return true;
 	}
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "'%s' is no operation: they have numbers; clusterctl operation "
-				    "list shows all",
+				    "'%s' is not an operation number; clusterctl operation list "
+				    "shows all operations",
 				    cli_word(call, 0));
 	return false;
 }
@@ -168,7 +168,7 @@ static void print_operation(struct ctl *ctl, const json_t *operation, const json
 	show_line(table, "node", place);
 	show_line(table, "outcome", field_text(operation, "outcome"));
 	show_line(table, "text", field_text(operation, "text"));
-	show_line(table, "asked by", field_text(operation, "reason"));
+	show_line(table, "requested by", field_text(operation, "reason"));
 	show_line(table, "begun", show_time(text, field_number(operation, "begun_ms")));
 	if (field_number(operation, "ended_ms"))
 		show_line(table, "ended", show_time(text, field_number(operation, "ended_ms")));
@@ -226,8 +226,8 @@ int cmd_operation_cancel(struct ctl *ctl, const struct cli_call *call)
 	if (!running || !*change.name) {
 		error = ctl_error_make(EXIT_FAILED, "wrong-state", "operation %s %s",
 				       cli_word(call, 0),
-				       running ? "is not about a VM and cannot be cancelled"
-					       : "has ended already");
+				       running ? "is not a VM operation and cannot be cancelled"
+					       : "has already ended");
 		return ctl_fail(ctl, &error);
 	}
 	if (is_job)

@@ -34,11 +34,13 @@ static bool read_question(const struct cli_call *call, struct plan_query *ret,
 	if (ret->kind == PLANNING_KINDS)
 		spelling_explain("WHAT", what, plan_query_words, PLANNING_KINDS, &why);
 	else if (ret->kind == PLANNING_DRAIN && !of)
-		buf_append_str(&why, "drain wants the name of a node");
+		buf_append_str(&why, "drain requires a node name");
 	else if ((ret->kind == PLANNING_PLACE || ret->kind == PLANNING_BALANCE) && of)
-		buf_printf(&why, "'%s' is too much: %s is about the whole cluster", of, what);
+		buf_printf(&why,
+			   "unexpected argument '%s': %s applies to the whole cluster", of, what);
 	else if (is_about_losses(ret) && of && text_parse_uint(of, 1, PLAN_NODES, &losses) < 0)
-		buf_printf(&why, "%s wants how many nodes may die, 1 to %d, not '%s'", what,
+		buf_printf(&why,
+			   "%s expects the number of node failures, from 1 to %d, not '%s'", what,
 			   PLAN_NODES, of);
 	ret->losses = (unsigned)losses;
 	if (why.len)
@@ -63,7 +65,8 @@ static bool read_nodes(const struct cluster_model *snapshot, const char *names,
 		if (ret->kind == PLANNING_DRAIN && !(node & snapshot->up)) {
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "wrong-state",
-				"%s is not up, so nothing can move away from it; ask for restart",
+				"%s is not up, so no VM can migrate from it; use plan restart "
+				"instead",
 				name);
 			return false;
 		}
@@ -100,14 +103,14 @@ static char *move_reason_text(const json_t *move)
 		const char *word, *text;
 	} reasons[] = {
 		{ "preferred", "it prefers that node" },
-		{ "roomiest", "that node is the least full with it" },
+		{ "roomiest", "that node will be the least full" },
 		{ "snug", "packed tightly, so that more VMs fit" },
-		{ "makes-room", "makes room for " },
-		{ "evens", "makes nodes more equally full" },
-		{ "clears-way", "steps aside for others that move" },
+		{ "makes-room", "frees capacity for " },
+		{ "evens", "balances the nodes" },
+		{ "clears-way", "makes way for other migrating VMs" },
 		{ "relieves", "its node has been too busy" },
-		{ "waits", "it has waited for processors" },
-		{ "empties", "its node is to be empty" },
+		{ "waits", "it has been waiting for CPU time" },
+		{ "empties", "its node is being emptied" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(reasons); i++)
@@ -195,9 +198,10 @@ static size_t advise_if(const struct printer *printer, enum plan_query_kind kind
 	if (n >= before)
 		return before;
 	if (n == 0)
-		printf("%s, %s a place.\n", what, all == 1 ? "it has" : "all have");
+		printf("%s, %s a place.\n", what, all == 1 ? "the VM has"
+							   : "all of these VMs have");
 	else
-		printf("%s, %zu of the %zu ha%s a place.\n", what, all - n, all,
+		printf("%s, %zu of the %zu VMs ha%s a place.\n", what, all - n, all,
 		       all - n == 1 ? "s" : "ve");
 	return n;
 }
@@ -215,15 +219,15 @@ static void plan_print_advice(const struct printer *printer)
 		kind = PLANNING_RESTART;
 	if (n && kind == PLANNING_DRAIN)
 		n = advise_if(printer, PLANNING_RESTART, room, n,
-			      "Stopped here and started on another node (drain=stop)");
+			      "If stopped here and started on another node (drain=stop)");
 	if (n && room < RESTART_MOVES)
 		n = advise_if(printer, kind, RESTART_MOVES, n,
-			      "If others are moved (make_room=move)");
+			      "If other VMs are moved (make_room=move)");
 	if (n && room < RESTART_STOPS)
 		advise_if(printer, kind, RESTART_STOPS, n,
-			  "If ones of lower priority are stopped, too (make_room=stop)");
+			  "If lower-priority VMs are also stopped (make_room=stop)");
 	if (printer->planning->plan.gave_up)
-		printf("The search ended at its limit: there may be a place all the same.\n");
+		printf("The search reached its limit, so a placement may still exist.\n");
 }
 
 /* "1 VM starts, 2 VMs have no place." */
@@ -235,7 +239,7 @@ static void show_summary(const struct printer *printer)
 		[PLAN_START] = { "starts", "start" },
 		[PLAN_MOVE] = { "moves", "move" },
 		[PLAN_STOP] = { "stops", "stop" },
-		{ "has no place", "have no place" },
+		{ "cannot be placed", "cannot be placed" },
 		{ "has to stay", "have to stay" },
 		{ "cannot leave, and is stopped unless it has managed=no",
 		  "cannot leave, and are stopped unless they have managed=no" },
@@ -272,14 +276,14 @@ static void show_open(const struct printer *printer, const json_t *cover)
 	const json_t *node;
 	size_t i;
 
-	printf("If %s died, %s would have no place", nodes, field_text(cover, "vm"));
+	printf("If %s failed, %s would have nowhere to restart", nodes, field_text(cover, "vm"));
 	if (vms > 1)
 		printf(", nor would %lld other VM%s", vms - 1, vms == 2 ? "" : "s");
 	if (printer->snapshot->room != RESTART_TOUCHES_NONE)
-		printf(", unless others make room");
+		printf(", unless other VMs free up capacity");
 	printf(".\n");
 	if (open > 1)
-		printf("So it is in %lld of %lld cases.\n", open,
+		printf("This happens in %lld of %lld cases.\n", open,
 		       (long long)field_number(cover, "cases"));
 	printf("To see why: clusterctl plan %s%s%srestart ", file ? "--snapshot " : "",
 	       file ? clean : "", file ? " " : "");
@@ -295,7 +299,8 @@ static void show_time_needed(const struct printer *printer)
 
 	if (ms > 0)
 		printf("That takes about %s%s.\n", text_format_ms(text, (uint64_t)ms),
-		       field_true(printer->json, "partly") ? ", not counting those without a time"
+		       field_true(printer->json, "partly") ? ", not counting steps without an "
+							     "estimate"
 							   : "");
 }
 
@@ -305,7 +310,7 @@ static void show_left(const struct printer *printer)
 	_cleanup_(freep) char *vms = show_texts(left);
 
 	if (json_array_size(left))
-		printf("Left there, as set with drain=leave: %s\n", vms);
+		printf("Left on the node because of drain=leave: %s\n", vms);
 }
 
 static void show_held(const struct printer *printer)
@@ -314,7 +319,7 @@ static void show_held(const struct printer *printer)
 	size_t i;
 
 	if (json_array_size(held))
-		printf("The nodes would be more equally full if these VMs could move:\n");
+		printf("The nodes would be better balanced if these VMs could move:\n");
 	json_array_foreach(held, i, move)
 		printf("  %s stays on %s: %s\n", field_text(move, "vm"), field_text(move, "from"),
 		       field_text(move, "why"));
@@ -326,7 +331,7 @@ static void show_empty(const struct printer *printer)
 	_cleanup_(freep) char *nodes = show_texts(empty);
 
 	if (json_array_size(empty))
-		printf("Empty then, and can be switched off: %s\n", nodes);
+		printf("These nodes would then be empty and could be powered off: %s\n", nodes);
 	else if (empty)
 		printf("No node can be spared.\n");
 }
@@ -344,17 +349,19 @@ static void show_cover(const struct printer *printer)
 	if (printer->planning->cover.cases_open)
 		show_open(printer, cover);
 	else if (printer->planning->no_failover)
-		printf("Apart from that, every VM would find a place on the others.\n");
+		printf("Apart from that, every VM could restart on the remaining nodes.\n");
 	else if (losses == 1)
-		printf("Any %snode may die: every VM finds a place on the others.\n", other);
+		printf("Any %snode can fail: every VM can restart on the remaining nodes.\n",
+		       other);
 	else
-		printf("%s %u %snodes may die: every VM finds a place on the others.\n",
-		       proven ? "Any" : "As far as was tried, any", losses, other);
+		printf("%s %u %snodes can fail: every VM can restart on the remaining nodes.\n",
+		       proven ? "Any" : "In the cases checked, any", losses, other);
 	if (!proven)
-		printf("There are too many cases to try all: these were the %lld with the fullest "
-		       "nodes.\n", (long long)field_number(cover, "cases"));
+		printf("There are too many cases to check them all: only the %lld with the fullest "
+		       "nodes were checked.\n", (long long)field_number(cover, "cases"));
 	if (json_array_size(json_object_get(cover, "tied")))
-		printf("Not counted, because that can leave no node that may run them: %s\n", tied);
+		printf("These VMs are not counted, because all nodes that are allowed to run them "
+		       "could fail: %s\n", tied);
 }
 
 /* Shows the plan's assumptions, and what is wrong already. */
@@ -368,13 +375,13 @@ static void show_before(const struct printer *printer)
 		       is_about_losses(printer->planning) ? " after the worst such failure" : "",
 		       printer->planning->no_failover);
 	if (*field_text(printer->json, "failover_waits"))
-		printf("No VM would restart by itself: %s.\n",
+		printf("No VM would restart automatically: %s.\n",
 		       field_text(printer->json, "failover_waits"));
 	json_array_foreach(json_object_get(printer->json, "broken"), i, item)
-		printf("Broken now: %s.\n", json_string_value(item));
+		printf("Currently violated: %s.\n", json_string_value(item));
 	if (n)
-		printf("%zu VM%s nowhere yet: taken as started (clusterctl plan place says "
-		       "where).\n", n, n == 1 ? " is" : "s are");
+		printf("%zu VM%s not placed yet, but counted as started (clusterctl plan place "
+		       "shows where).\n", n, n == 1 ? " is" : "s are");
 }
 
 static void plan_print(const struct printer *printer)

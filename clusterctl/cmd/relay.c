@@ -59,7 +59,8 @@ static json_t *pass_record(struct job *job, char *record, size_t size)
 		json_auto_t *json = json_loadb(record, size, 0, NULL);
 
 		if (!json_is_object(json))
-			return stream_error("no-daemon", "clusterd has sent no JSON object");
+			return stream_error("no-daemon",
+					    "the reply from clusterd is not a JSON object");
 		/* A daemon with too many clients says so without an id. */
 		json_object_del(json, "id");
 		if (!json_is_false(json_object_get(json, "last")))
@@ -75,7 +76,8 @@ static json_t *pass_record(struct job *job, char *record, size_t size)
 
 static json_t *daemon_is_gone(void)
 {
-	return stream_error("no-daemon", "clusterd has gone away before the end of its answer; a "
+	return stream_error("no-daemon",
+			    "the connection to clusterd was lost before its reply was complete; a "
 			    "change may have been made");
 }
 
@@ -206,7 +208,9 @@ static json_t *begin_job(struct relay *relay, const json_t *request, json_int_t 
 	if (is_stream &&
 	    (relay->streams_n == STREAMS_MAX || (cancel = eventfd(0, EFD_CLOEXEC)) < 0)) {
 		pthread_mutex_unlock(&relay->lock);
-		return stream_error("limit", "a relay follows %d streams: cancel one", STREAMS_MAX);
+		return stream_error("limit",
+				    "a relay can follow at most %d streams: cancel one",
+				    STREAMS_MAX);
 	}
 	while (job->request)
 		job++;
@@ -219,7 +223,7 @@ static json_t *begin_job(struct relay *relay, const json_t *request, json_int_t 
 		return NULL;
 	}
 	free_place(job);
-	return stream_error("limit", "the relay gets no more threads");
+	return stream_error("limit", "the relay cannot start another thread");
 }
 
 static json_int_t id_in(const json_t *request, const char *key)
@@ -237,16 +241,18 @@ static void take_request(struct relay *relay, const char *text, size_t size)
 	json_t *line;
 
 	if (size > REQUEST_MAX)
-		line = stream_error("limit", "a request has at most %d KiB", REQUEST_MAX / 1024);
+		line = stream_error("limit",
+				    "a request must not exceed %d KiB", REQUEST_MAX / 1024);
 	else if (id < 0)
-		line = stream_error("bad-request", "a request is one line with a JSON object, like "
-				    "{\"id\": 1, \"do\": \"status\"}; id goes from 0 to 2^53");
+		line = stream_error("bad-request",
+				    "a request must be a JSON object on one line, like {\"id\": 1, "
+				    "\"do\": \"status\"}, with an id from 0 to 2^53");
 	else if (!field_is(request, "do", "cancel"))
 		line = begin_job(relay, request, id);
 	else if (other >= 0 && cancel_streams(relay, other))
 		line = stream_data(json_object());
 	else
-		line = stream_error("no-such", "request must be the id of a stream that is open");
+		line = stream_error("no-such", "request must be the id of an open stream");
 	if (line)
 		write_last(relay, id, 0, line);
 }

@@ -25,18 +25,20 @@ static bool find_incident(struct ctl *ctl, const char *word, uint64_t now_ms, st
 	uint64_t id;
 
 	if (text_parse_uint(word, 1, UINT64_C(1) << 53, &id) < 0) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "'%s' is not the number of an "
-					    "incident; clusterctl incident list shows all", word);
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "'%s' is not an incident number; clusterctl incident "
+					    "list shows all incidents", word);
 		return false;
 	}
 	if (!ctl_ask_list(ctl, ctl_request("incidents"), &incidents, ret_error)) {
-		ctl_say("The time of the incident is not known; give --since in place of it.");
+		ctl_say("The time of the incident is unknown; use --since instead.");
 		return false;
 	}
 	incident = field_with_id(incidents, (json_int_t)id);
 	if (!incident) {
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "there is no incident %s; "
-					    "clusterctl incident list shows all", word);
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+					    "there is no incident %s; clusterctl incident list "
+					    "shows all incidents", word);
 		return false;
 	}
 	*ret = window_of_incident(incident, now_ms);
@@ -72,8 +74,9 @@ static bool choose_window(struct ctl *ctl, const struct cli_call *call, uint64_t
 		return false;
 	if (window->since_ms < window->until_ms)
 		return true;
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "the report would cover no time: "
-				    "--since must be in the past, and before --until");
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "the time range of the report is empty: --since must be in the "
+				    "past, and before --until");
 	return false;
 }
 
@@ -133,10 +136,11 @@ static void print_summary(const json_t *summary)
 	json_array_foreach(json_object_get(summary, "missing"), i, item)
 		ctl_say("Missing: %s: %s", field_text(item, "part"), field_text(item, "why"));
 	json_array_foreach(json_object_get(summary, "truncated"), i, item)
-		ctl_say("Truncated: %s lacks older lines; a shorter window may have them",
+		ctl_say("Truncated: older lines are missing from %s; a shorter time range may "
+			"include them",
 			json_string_value(item));
-	ctl_say("The report covers %s to %s, and has %s. Secrets are removed; names and addresses "
-		"are not.", show_time(since, field_number(summary, "since_ms")),
+	ctl_say("The report covers %s to %s, and its size is %s. Secrets are removed; names and "
+		"addresses are not.", show_time(since, field_number(summary, "since_ms")),
 		show_time(until, field_number(summary, "until_ms")),
 		text_format_bytes(size, (uint64_t)field_number(summary, "bytes")));
 	printf("%s\n", field_text(summary, "file"));
@@ -145,7 +149,7 @@ static void print_summary(const json_t *summary)
 static int fail_to_write(struct ctl *ctl, const char *path, int r)
 {
 	struct ctl_error error = ctl_error_make(EXIT_FAILED, r == -EEXIST ? "exists" : "not-ready",
-						"%s cannot be written: %s; name another file with "
+						"cannot write %s: %s; choose another file with "
 						"--output", path, strerror(-r));
 
 	return ctl_fail(ctl, &error);
@@ -171,7 +175,7 @@ int cmd_report(struct ctl *ctl, const struct cli_call *call)
 	if (subprocess_was_interrupted()) {
 		archive_discard(gathering.archive);
 		error = ctl_error_make(EXIT_FAILED, "interrupted",
-				       "the command was interrupted, and has written no report");
+				       "the command was interrupted; no report was written");
 		return ctl_fail(ctl, &error);
 	}
 	r = archive_finish(gathering.archive, &bytes);

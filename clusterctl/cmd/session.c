@@ -42,10 +42,13 @@ static int serve_read(struct ctl *ctl, const char *user)
 	const struct cli_command *command = remote_command(&ctl_cli, order);
 
 	if (!order)
-		return answer(stream_error("bad-request", "the order must be one line of JSON with "
-					   "at most %d bytes", READER_ORDER_MAX));
+		return answer(stream_error("bad-request",
+					   "the request must be one line of JSON of at most %d "
+					   "bytes", READER_ORDER_MAX));
 	if (!command || !command->reads_as_root)
-		return answer(stream_error("denied", "only lists are read as root for a reader"));
+		return answer(stream_error("denied",
+					   "only list commands can be run as root on behalf of a "
+					   "user with the reader role"));
 	remote_prepare(ctl->socket, json_pack("{s:s,s:s}", "for", user, "role", "reader"));
 	return answer(remote_run(order, false));
 }
@@ -85,9 +88,11 @@ static json_t *call_node(struct ctl *ctl, const struct vm_location *place, struc
 	if (!why && screen_line_send(line, asked))
 		said = screen_line_receive(line);
 	return said ? said
-		    : stream_error("not-ready", "its node %s gives no screen at TCP port %d: %s; "
-				   "check the firewall, and clusterd-screen.socket there",
-				   place->node, SCREEN_PORT, why ? why : "it does not answer");
+		    : stream_error("not-ready",
+				   "cannot get the VM's screen from node %s on TCP port %d: %s; "
+				   "check the firewall and clusterd-screen.socket on that node",
+				   place->node, SCREEN_PORT, why ? why : "the node is not "
+				   "responding");
 }
 
 static int serve_screen(struct ctl *ctl, const struct vm_location *place, bool is_here)
@@ -126,7 +131,8 @@ int cmd_session(struct ctl *ctl, const struct cli_call *call)
 	if (!vm_location_find(ctl, name, conf.libvirt_uri, &place, &error))
 		return answer(relay_line_of_error(&error));
 	if (!vm_location_is_alive(&place))
-		return answer(stream_error("wrong-state", "%s is %s, so it shows nothing", name,
+		return answer(stream_error("wrong-state",
+					   "%s is %s, so there is nothing to display", name,
 					   place.state));
 	if (strcmp(kind, "screen") == 0)
 		return serve_screen(ctl, &place, strcmp(place.uri, conf.libvirt_uri) == 0);

@@ -33,7 +33,7 @@ static bool setting_find(const json_t *settings, const char *name, json_t **ret,
 			return true;
 		}
 	*ret_error = ctl_error_no_such(
-		name, "there is no setting '%s'; clusterctl settings get shows all", name);
+		name, "there is no setting '%s'; clusterctl settings get shows all settings", name);
 	return false;
 }
 
@@ -148,8 +148,8 @@ int cmd_settings_set(struct ctl *ctl, const struct cli_call *call)
 		ctl_error_free(&error);
 	value = normalize_setting(setting, cli_word(call, 1));
 	if (input_is_bits(field_text(setting, "unit"), value))
-		ctl_say("'%s': a small b is a bit, and 8 of them are a byte: write it in bytes, as "
-			"in 100MB/s", value);
+		ctl_say("'%s': a lowercase b means bits: specify the value in bytes (8 bits each), "
+			"as in 100MB/s", value);
 	done = said_of(setting, value);
 	json_decref(setting);
 	json_decref(settings);

@@ -37,7 +37,7 @@ static void print_head(const json_t *status)
 	else
 		printf("node     %" JSON_INTEGER_FORMAT, field_number(node, "id"));
 	printf("%s  clusterd %s\n",
-	       *field_text(standing, "outside") ? ", which is not of this cluster" : "",
+	       *field_text(standing, "outside") ? ", which does not belong to this cluster" : "",
 	       field_text(node, "version"));
 	printf("quorum   %s: %" JSON_INTEGER_FORMAT " of %zu voters present, %" JSON_INTEGER_FORMAT
 	       " needed\n",
@@ -46,7 +46,7 @@ static void print_head(const json_t *status)
 	       json_array_size(json_object_get(quorum, "voters")), field_number(quorum,
 	  "needed"));
 	if (show_is_old(status))
-		printf("as of    %s; what happened since is not known on this node\n",
+		printf("as of    %s; this node has no newer information\n",
 		       show_time(time, field_number(status, "as_of_ms")));
 	printf("leader   %s  epoch %" JSON_INTEGER_FORMAT ", entry %" JSON_INTEGER_FORMAT "\n",
 	       *field_text(standing, "leader_name") ? field_text(standing, "leader_name") : "none",
@@ -78,7 +78,7 @@ static void print_changed(const json_t *nodes)
 			json_array_append(names, json_object_get(node, "name"));
 	text = show_texts(names);
 	if (*text)
-		printf("changed  %s: no longer as validated; clusterctl node show says what\n",
+		printf("changed  %s: changed since the last validation; see clusterctl node show\n",
 		       text);
 	json_decref(names);
 }
@@ -89,9 +89,10 @@ static void print_maintenance(const json_t *status)
 	const json_t *run = json_object_get(status, "maintenance");
 
 	if (field_is(run, "state", "running"))
-		printf("patching a maintenance is under way: see clusterctl maintain status\n");
+		printf("patching maintenance is in progress: see clusterctl maintain status\n");
 	else if (field_is(run, "state", "paused"))
-		printf("patching a maintenance is paused: clusterctl maintain resume, or cancel\n");
+		printf("patching maintenance is paused: run clusterctl maintain resume or maintain "
+		       "cancel\n");
 }
 
 static void print_counts(json_t *counts, const char *before)
@@ -118,7 +119,7 @@ static void print_vms(const json_t *status)
 	printf("; %" JSON_INTEGER_FORMAT " protected", protected);
 	/* An older daemon does not report it. */
 	if (json_object_get(vms, "power_loss") && field_number(vms, "power_loss") < protected)
-		printf(", %" JSON_INTEGER_FORMAT " of them not on power loss",
+		printf(", %" JSON_INTEGER_FORMAT " of them not against power loss",
 		       protected - field_number(vms, "power_loss"));
 	printf("\n\n");
 }

@@ -37,7 +37,8 @@ static bool token_start_server(const struct ctl *ctl, uint64_t for_ms, struct bu
 	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "no machine can join: %s",
 				    error            ? strerror(-error)
 				    : ret_token->len ? buf_str(ret_token)
-						     : "clusterd-join ended without a word");
+						     : "clusterd-join exited with no error "
+						       "message");
 	return false;
 }
 
@@ -57,8 +58,8 @@ static bool address_here(struct ctl *ctl, char **ret, struct ctl_error *ret_erro
 	if (!good)
 		*ret_error =
 			ctl_error_make(EXIT_NO_QUORUM, "no-quorum",
-				       "this node is in no cluster that could take a machine in: "
-				       "clusterctl status");
+				       "this node is not in a cluster that can accept a new node: "
+				       "see clusterctl status");
 	else
 		good = ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "node", "name", name),
 				      &node, ret_error);
@@ -80,8 +81,8 @@ static int token_print(struct ctl *ctl, const char *address, const char *text, u
 		return ctl_print_json(json_pack("{s:s,s:s,s:s,s:i,s:I}", "command", command,
 						"address", address, "token", text, "port",
 						(int)token.port, "for_ms", (json_int_t)for_ms));
-	ctl_say("on the machine that is to join, as root, within %s; for one machine, by TCP port "
-		"%d of this node:",
+	ctl_say("run this as root on the joining machine within %s; it is valid for one machine, "
+		"and uses TCP port %d on this node:",
 		text_format_ms(time, for_ms), (int)token.port);
 	puts(command);
 	return EXIT_OK;
@@ -97,11 +98,12 @@ int cmd_token(struct ctl *ctl, const struct cli_call *call)
 
 	if (given && (text_parse_duration(given, &for_ms) < 0 || !for_ms || for_ms > MAX_MS)) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--for is a time like 30m, 24h at most, not '%s'", given);
+				       "--for must be a duration like 30m, at most 24h, not '%s'",
+				       given);
 		return ctl_fail(ctl, &error);
 	}
 	if (geteuid() != 0) {
-		error = ctl_error_make(EXIT_DENIED, "denied", "only root can do that");
+		error = ctl_error_make(EXIT_DENIED, "denied", "this command must be run as root");
 		return ctl_fail(ctl, &error);
 	}
 	if (!address_here(ctl, &address, &error) ||

@@ -62,7 +62,7 @@ static bool measure_speed(struct ctl *ctl, struct facts_sources *sources,
 {
 	if (!cli_has(ctl->call, "speed"))
 		return true;
-	say_progress(ctl, "The nodes send each other data");
+	say_progress(ctl, "Measuring the network speed between the nodes");
 	return ctl_ask_list(ctl, ctl_request("speed"), &sources->speed, ret_error);
 }
 
@@ -83,13 +83,13 @@ static bool ask_devices(struct ctl *ctl, struct facts_sources *sources, struct c
 static bool ask_all(struct ctl *ctl, const char *kind, struct facts_sources *sources,
 		    struct ctl_error *ret_error)
 {
-	say_progress(ctl, "All nodes look at themselves");
+	say_progress(ctl, "Checking all nodes");
 	if (!ask_nodes(ctl, kind, sources, ret_error) ||
 	    !measure_speed(ctl, sources, ret_error))
 		return false;
 	if (kind && strcmp(kind, "fencing") != 0)
 		return true;
-	say_progress(ctl, "Fence devices are asked how their nodes are");
+	say_progress(ctl, "Querying the fence devices for the power state of their nodes");
 	return ask_devices(ctl, sources, ret_error);
 }
 
@@ -122,7 +122,8 @@ static void store_validation(struct ctl *ctl, const json_t *validation,
 		json_decref(verdict);
 		return;
 	}
-	ctl_say("It is not kept for the next one to be compared with: %s", error.text);
+	ctl_say("This validation could not be saved for comparison with the next one: %s",
+		error.text);
 	ctl_error_free(&error);
 }
 
@@ -188,8 +189,9 @@ static bool take_kind(const char *word, const char **ret_kind, struct ctl_error 
 			return true;
 		}
 	}
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "there are no checks of the kind '%s', "
-				    "only: all%s", word, buf_str(&known));
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "there are no checks of the kind '%s'; choose from: all%s",
+				    word, buf_str(&known));
 	return false;
 }
 
@@ -209,9 +211,9 @@ static bool take_options(const struct ctl *ctl, const char *kind, struct ctl_err
 
 		if (!cli_has(ctl->call, only[i].option) || strcmp(kind, only[i].kind) == 0)
 			continue;
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--%s is about %s, and no "
-					    "check of the kind '%s': clusterctl validate %s "
-					    "--%s%s%s",
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--%s tests %s, and is not part of the '%s' checks: "
+					    "run clusterctl validate %s --%s%s%s",
 					    only[i].option, only[i].about, kind, only[i].kind,
 					    only[i].option, value ? " " : "", value ? value : "");
 		return false;
@@ -230,8 +232,8 @@ static bool run_active_tests(struct ctl *ctl, struct facts_sources *sources,
 		return true;
 	sources->owners = owner_test_run(ctl, sources->volumes);
 	if (json_array_size(sources->owners) == 0)
-		ctl_say("--move-owners has moved nothing: no volume is online that has an owner, "
-			"and a directory (dir:) has none");
+		ctl_say("--move-owners moved nothing: no online volume has an owner (dir: volumes "
+			"never have one)");
 	return true;
 }
 
@@ -240,7 +242,7 @@ static bool check_node_exists(const json_t *nodes, const char *node, struct ctl_
 	if (!node || ctl_node_id(nodes, node))
 		return true;
 	*ret_error = ctl_error_no_such(
-		node, "there is no node '%s'; clusterctl node list shows all", node);
+		node, "there is no node '%s'; clusterctl node list shows all nodes", node);
 	return false;
 }
 
@@ -257,8 +259,9 @@ static bool take_due(const struct ctl *ctl, const char *kind, const char *node,
 {
 	if (!cli_has(ctl->call, "if-due") || (!kind && !node))
 		return true;
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--if-due is about all checks of all "
-				    "nodes: leave out %s", kind ? kind : "--node");
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "--if-due runs all checks on all nodes: omit %s",
+				    kind ? kind : "--node");
 	return false;
 }
 
@@ -294,9 +297,10 @@ static bool look_at_last(struct ctl *ctl, const char **ret_why_not, struct ctl_e
 	age_ms = (json_int_t)clock_wall_ms() - field_number(json_array_get(records, 0), "at_ms");
 	/* By the clock of another node, the last validation may lie in the future. */
 	if (age_ms > -DUE_MS && age_ms < DUE_MS)
-		*ret_why_not = "the last validation is not 12 hours old";
+		*ret_why_not = "the last validation is less than 12 hours old";
 	else if (age_ms < OVERDUE_MS && !is_leader(status))
-		*ret_why_not = "that is up to the leader, which clusterctl status names";
+		*ret_why_not = "only the leader runs the nightly validation; clusterctl status "
+			       "shows the leader";
 	json_decref(records);
 	json_decref(status);
 	return true;

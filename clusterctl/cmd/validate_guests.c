@@ -16,7 +16,8 @@ static bool confirm_soak(const struct cli_call *call)
 
 	return cli_has(call, "yes") ||
 	       (confirm_can_ask("--yes") &&
-		confirm_ask(cut ? "Write the nodes of --cut once more" : "Begin?", cut));
+		confirm_ask(cut ? "Type the nodes given with --cut again to confirm"
+				: "Begin?", cut));
 }
 
 int cmd_validate_guests(struct ctl *ctl, const struct cli_call *call)
@@ -41,7 +42,8 @@ int cmd_validate_guests(struct ctl *ctl, const struct cli_call *call)
 	if (only_plan)
 		return EXIT_OK;
 	if (geteuid() != 0) {
-		error = ctl_error_make(EXIT_DENIED, "denied", "only root can make the disks");
+		error = ctl_error_make(EXIT_DENIED, "denied",
+				       "only root can create the disks of the test guests");
 		return ctl_fail(ctl, &error);
 	}
 	if (!confirm_soak(call))
@@ -57,8 +59,9 @@ static json_t *last_soak(struct ctl *ctl, struct ctl_error *ret_error)
 
 	if (!json_is_null(record))
 		return record;
-	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "there was no soak yet; clusterctl "
-				    "validate guests --for 72h begins one");
+	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+				    "no soak test has been run yet; start one with clusterctl "
+				    "validate guests --for 72h");
 	return NULL;
 }
 
@@ -72,7 +75,7 @@ int cmd_validate_guests_status(struct ctl *ctl, const struct cli_call *call)
 
 int cmd_validate_guests_stop(struct ctl *ctl, const struct cli_call *call)
 {
-	static const char done[] = "The soak is over, and its guests are removed";
+	static const char done[] = "The soak test has ended, and its guests were removed";
 	struct ctl_error error = { 0 };
 	json_auto_t *record = last_soak(ctl, &error);
 

@@ -67,7 +67,8 @@ static char *known_before(const json_t *vm)
 
 	if (!field_true(vm, "unmanaged"))
 		return NULL;
-	return mem_printf("not managed; known last: %s%s%s since %s", state, *owner ? " on " : "",
+	return mem_printf("not managed; last known state: %s%s%s since %s",
+			  state, *owner ? " on " : "",
 			  owner, show_time(time, field_number(vm, "since_ms")));
 }
 
@@ -161,7 +162,7 @@ static void say_unprotected(const json_t *vms)
 	}
 	if (common)
 		ctl_say("Not protected: %s%s", common,
-			most < all ? "; and for other reasons: clusterctl status" : "");
+			most < all ? "; for other reasons, see clusterctl status" : "");
 	json_decref(counts);
 }
 
@@ -215,8 +216,8 @@ int cmd_vm_list(struct ctl *ctl, const struct cli_call *call)
 		vms = those_of_node(vms, node);
 	exit = print_vms(ctl, vms,
 			 node	? "No VM is on that node."
-			 : word ? "No VM is selected."
-				: "There are no VMs yet; clusterctl vm add FILE adds one.");
+			 : word ? "No VM matches the selection."
+				: "There are no VMs yet; add one with clusterctl vm add FILE.");
 	if (!ctl->json)
 		say_unprotected(vms);
 	json_decref(vms);
@@ -254,10 +255,10 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	show_line(table, "after", after);
 	if (*field_text(vm, "ready"))
 		show_linef(table, "ready", "%s%s", field_text(vm, "ready"),
-			   field_true(vm, "is_ready") ? " (it is)" : "");
+			   field_true(vm, "is_ready") ? " (currently ready)" : "");
 	show_line(table, "os", field_true(vm, "is_windows") ? "windows" : "");
 	line_of_time(table, "stop_timeout", field_number(vm, "stop_timeout_s") * 1000,
-		     "vm.stop_timeout_s of the cluster");
+		     "the cluster's vm.stop_timeout_s");
 	show_line(table, "on_guest_shutdown",
 		  field_true(vm, "restart_on_shutdown") ? "restart" : "stop");
 	show_line(table, "on_hang", field_text(vm, "on_hang"));
@@ -267,9 +268,9 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	show_linef(table, "cpu", "%s%s%s%s", field_text(vm, "cpu"), *model ? " (" : "", model,
 		   *model ? ")" : "");
 	line_of_time(table, "downtime", field_number(vm, "max_blackout_ms"),
-		     "migration.max_blackout_ms of the cluster");
+		     "the cluster's migration.max_blackout_ms");
 	line_of_time(table, "migration_timeout", field_number(vm, "max_move_s") * 1000,
-		     "migration.max_total_s of the cluster");
+		     "the cluster's migration.max_total_s");
 	show_line(table, "postcopy_if_needed", field_true(vm, "postcopy_if_needed") ? "yes" : "");
 	show_line(table, "quick_if_needed", field_true(vm, "quick_if_needed") ? "yes" : "no");
 }
@@ -286,7 +287,7 @@ static void lines_of_disks(struct table *table, const json_t *essence)
 			   *field_text(disk, "source") ? field_text(disk, "source") : "(empty)",
 			   *field_text(disk, "format") ? ", " : "", field_text(disk, "format"),
 			   field_true(disk, "readonly") ? ", read only" : "",
-			   *below ? ", built on " : "", below);
+			   *below ? ", based on " : "", below);
 	}
 	json_array_foreach(json_object_get(essence, "nics"), i, nic) {
 		_cleanup_(freep) char *vlan =
@@ -329,7 +330,7 @@ static void lines_of_warnings(struct table *table, const json_t *vm)
 	json_array_foreach(json_object_get(vm, "warnings"), i, warning)
 		show_line(table, "warning", json_string_value(warning));
 	if (*field_text(vm, "not_live"))
-		show_linef(table, "warning", "it may not be moved live: %s",
+		show_linef(table, "warning", "live migration may not be possible: %s",
 			   field_text(vm, "not_live"));
 }
 
@@ -353,8 +354,8 @@ static void line_of_pending(struct table *table, const json_t *vm)
 
 	if (field_true(vm, "pending_restart"))
 		show_linef(table, "pending",
-			   "an edit%s%s%s waits for the next start; a reboot or a migration is "
-			   "none: clusterctl vm stop %s, then clusterctl vm start %s",
+			   "an edit%s%s%s takes effect at the next start, not at a reboot or "
+			   "migration: run clusterctl vm stop %s, then clusterctl vm start %s",
 			   *what ? " (" : "", what, *what ? ")" : "", name, name);
 }
 
@@ -589,14 +590,15 @@ int cmd_vm_migrate(struct ctl *ctl, const struct cli_call *call)
 	json_int_t to = 0;
 
 	if (cli_has(call, "quick") && (cli_has(call, "live") || cli_has(call, "plan"))) {
-		error = ctl_error_make(EXIT_USAGE, "invalid", "--%s and --quick exclude each other",
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--%s and --quick cannot be used together",
 				       cli_has(call, "live") ? "live" : "plan");
 		return ctl_fail(ctl, &error);
 	}
 	if (cli_has(call, "quick") && cli_has(call, "with-disks")) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--with-disks and --quick exclude each other: disks are "
-				       "copied only while the VM runs");
+				       "--with-disks and --quick cannot be used together: disks "
+				       "can only be copied while the VM is running");
 		return ctl_fail(ctl, &error);
 	}
 	if (node && !arguments_node_id(ctl, node, &to, &error))
@@ -618,7 +620,7 @@ int cmd_vm_cancel(struct ctl *ctl, const struct cli_call *call)
 int cmd_vm_rename(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 1),
-				 .done = "it is called %s now; its disks keep their paths" };
+				 .done = "the VM was renamed to %s; its disks keep their paths" };
 
 	return change_run(ctl, json_pack("{s:s,s:s,s:s}", "do", "vm-rename", "name",
 					 cli_word(call, 0), "new_name", change.name), &change);
@@ -629,12 +631,13 @@ static bool is_vouched_for(const struct cli_call *call, const char *nodes)
 {
 	const char *name = cli_word(call, 0);
 
-	ctl_say("No word about %s was heard of %s. If it runs there it will run twice, and two "
-		"guests write to its disks: look there first (virsh list).", name, nodes);
+	ctl_say("The state of %s has not been reported by %s. If the VM is running there, it will "
+		"run twice and both guests will write to its disks: check there first (virsh "
+		"list).", name, nodes);
 	if (cli_has(call, "yes"))
 		return true;
 	return confirm_can_ask("--yes") &&
-	       confirm_ask("It does not run there: type the name of the VM to vouch for that",
+	       confirm_ask("Type the name of the VM to confirm that it is not running there",
 			   name);
 }
 
@@ -665,7 +668,7 @@ int cmd_vm_accept(struct ctl *ctl, const struct cli_call *call)
 
 	if (changed && not_running) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--changed and --not-running exclude each other");
+				       "--changed and --not-running cannot be used together");
 		return ctl_fail(ctl, &error);
 	}
 	if (!changed && !may_accept(ctl, call, &error))

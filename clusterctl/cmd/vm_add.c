@@ -21,14 +21,14 @@ static bool read_definition(const char *path, struct buf *ret, struct ctl_error 
 		return true;
 	if (r == -ENOENT && text_valid_name(path, WIRE_NAME_MAX) && !strstr(path, ".xml")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "%s: %s; --disk VOLUME:SIZE makes a new VM of that "
-					    "name",
+					    "%s: %s; to create a new VM of that name, add --disk "
+					    "VOLUME:SIZE",
 					    path, strerror(-r));
 		return false;
 	}
 	*ret_error =
 		ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
-			       r == 0         ? "there is nothing in it"
+			       r == 0         ? "the file is empty"
 			       : r == -EFBIG  ? "too large for a definition: the limit is 48 KiB"
 			       : r == -EILSEQ ? "not UTF-8 text"
 					      : strerror(-r));
@@ -47,8 +47,8 @@ int cmd_vm_add(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	if (strstr(buf_str(&xml), "<tpm") && strstr(buf_str(&xml), "<uuid") &&
 	    !strstr(buf_str(&xml), TPM_NAMESPACE))
-		ctl_say("Warning: if it has run before, only that node has what its TPM holds, and "
-			"its first start must be there: --set owners=NODE.");
+		ctl_say("Warning: if the VM has run before, its TPM state exists only on the node "
+			"where it ran, so it must first start there: use --set owners=NODE.");
 	if (new_vm_is_asked(call))
 		return new_vm_make(ctl, call, buf_str(&xml));
 	return definition_add(ctl, call, buf_str(&xml), &added);

@@ -29,7 +29,8 @@ static char *known_damage(const struct stored_vm *vm, const struct backup_point 
 
 			disk = parent ? backup_point_disk(parent, target) : NULL;
 			if (!disk || backup_point_image(parent, target)->is_damaged)
-				return mem_printf("it needs %s of %s, which is %s", target, name,
+				return mem_printf("it depends on disk %s of %s, which is %s",
+						  target, name,
 						  disk ? "damaged" : "missing");
 		}
 	}
@@ -131,7 +132,8 @@ static void say_namesakes(const struct stored_vms *vms)
 		     other++)
 			if (strcmp(other->name, vm->name) == 0 &&
 			    strcmp(other->uuid, vm->uuid) != 0) {
-				ctl_say("The %s whose last point is %s has the uuid %s.", vm->name,
+				ctl_say("The VM %s whose last restore point is %s has UUID %s.",
+					vm->name,
 					vm->catalogue.points[vm->catalogue.n - 1]->name, vm->uuid);
 				break;
 			}

@@ -25,8 +25,9 @@ static int mount_point(struct ctl *ctl, const struct backup_point *point, const 
 	if (r < 0)
 		return r;
 	if (!backup_point_seems_good(point))
-		ctl_say("Warning: %s is damaged, or built on a damaged point, so files may have "
-			"wrong contents: clusterctl vm backup list shows the others", point->name);
+		ctl_say("Warning: %s is damaged, or depends on a damaged restore point, so files "
+			"may be corrupt: clusterctl vm backup list shows the other restore points",
+			point->name);
 	for (size_t i = 0; i < point->n_disks; i++) {
 		_cleanup_(freep) char *image = backup_point_image_path(point,
 								       point->disks[i].target);
@@ -34,7 +35,7 @@ static int mount_point(struct ctl *ctl, const struct backup_point *point, const 
 		argv_add(&images, image);
 	}
 	if (ctl->live)
-		ctl_say("libguestfs looks at the disks of %s …", point->name);
+		ctl_say("Inspecting the disks of %s with libguestfs …", point->name);
 	/* The process that keeps the mount would keep the connection, too. */
 	ctl_disconnect(ctl);
 	return guest_mount_begin(&(struct guest_mount){ (const char *const *)images.items,
@@ -54,17 +55,17 @@ int cmd_vm_backup_mount(struct ctl *ctl, const struct cli_call *call)
 
 	if (call->words_n < 2)
 		return refuse(ctl, EXIT_USAGE, "invalid",
-			      "DIR is missing: name an empty directory for the guest's files");
+			      "DIR is missing: specify an empty directory for the guest's files");
 	if (call->words_n == 2)
 		query.point = NULL;
 	/* guestmount takes what follows a colon for options of the mount. */
 	if (filesystem && (strncmp(filesystem, "/dev/", 5) != 0 || strchr(filesystem, ':')))
 		return refuse(ctl, EXIT_USAGE, "invalid",
-			      "--filesystem is a device like /dev/sda1 or /dev/vg0/home");
+			      "--filesystem must be a device like /dev/sda1 or /dev/vg0/home");
 	if (!subprocess_is_there("guestmount"))
 		return refuse(ctl, EXIT_FAILED, "not-ready",
-			      "guestmount reads the guest's file systems, and is not on this "
-			      "node: apt install guestmount");
+			      "guestmount is needed to read the guest's file systems, but is not "
+			      "installed on this node: run apt install guestmount");
 	if (guest_mount_check_directory(cli_word(call, call->words_n - 1), &directory, &why) < 0)
 		return refuse(ctl, EXIT_FAILED, "invalid", buf_str(&why));
 	if (!find_point(ctl, &query, &found, &error))
@@ -75,7 +76,8 @@ int cmd_vm_backup_mount(struct ctl *ctl, const struct cli_call *call)
 		return ctl_print_json(json_pack("{s:s,s:o?,s:o?}", "vm", found.name, "point",
 						json_string(found.point->name), "directory",
 						json_string(directory)));
-	ctl_say("%s has the files of %s from %s, until: clusterctl vm backup unmount %s", directory,
+	ctl_say("%s now shows the files of %s from %s. When you are done, run clusterctl vm backup "
+		"unmount %s", directory,
 		found.name, found.point->name, directory);
 	return EXIT_OK;
 }

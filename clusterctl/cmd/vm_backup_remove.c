@@ -30,7 +30,8 @@ static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 
 	query.with_unfinished = !query.point;
 	if (!query.point == !cli_has(call, "all")) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "name either a point or --all");
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "specify either a restore point or --all");
 		return false;
 	}
 	if (!find_vms(ctl, &query, vms, ret_error))
@@ -38,8 +39,9 @@ static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 	if (query.point)
 		return choose_point(vms, query.point, &removal->vm, &removal->point, ret_error);
 	if (vms->only) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--from is one point, and --all "
-					    "needs the directory above it");
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--from names a single restore point, but --all needs "
+					    "its parent directory");
 		return false;
 	}
 	return !stored_vms_take_trouble(vms, ret_error) && stored_vms_are_one(vms, ret_error);
@@ -62,8 +64,9 @@ static json_t *removal_steps(const struct point_removal *removal)
 	for (const struct stored_vm *vm = vms->items; vm < vms->items + vms->n; vm++) {
 		n += vm->catalogue.n;
 		if (!removal->point)
-			json_array_append_new(steps, json_sprintf("All points in %s will be "
-								  "deleted: %zu.", vm->path,
+			json_array_append_new(steps, json_sprintf("All restore points in %s will "
+								  "be deleted (%zu in total).",
+								  vm->path,
 								  vm->catalogue.n));
 		if (!removal->point && backup_has_unfinished(vm->path))
 			json_array_append_new(steps, json_sprintf("Unfinished copies in %s will be "
@@ -71,15 +74,15 @@ static json_t *removal_steps(const struct point_removal *removal)
 		for (size_t i = 0; vm == removal->vm && i < vm->catalogue.n; i++)
 			if (is_built_on(vm->catalogue.points[i], removal->point->name))
 				json_array_append_new(steps,
-						      json_sprintf("%s will first get the data "
-								   "that it needs.",
+						      json_sprintf("The data that %s depends on "
+							      "will be merged into it first.",
 								   vm->catalogue.points[i]->name));
 	}
 	if (removal->point)
 		json_array_append_new(steps,
 				      json_sprintf("%s will be deleted.", removal->point->path));
 	if (!removal->point || n == 1)
-		json_array_append_new(steps, json_sprintf("No backup of %s is left there.",
+		json_array_append_new(steps, json_sprintf("No backup of %s will be left there.",
 							  vms->items[0].name));
 	return steps;
 }
@@ -95,7 +98,7 @@ static int remove_one(const struct stored_vm *vm, const struct backup_point *poi
 	buf_reset(why);
 	json_array_append_new(removed, json_string(point->name));
 	if (!is_plan)
-		ctl_say("%s of %s is removed", point->name, vm->name);
+		ctl_say("restore point %s of %s was removed", point->name, vm->name);
 	return 0;
 }
 
@@ -132,7 +135,7 @@ static bool is_confirmed(const struct cli_call *call, const struct point_removal
 	if (cli_has(call, "yes") || cli_has(call, "plan"))
 		return true;
 	return confirm_can_ask("--yes") &&
-	       (removal->point ? confirm_ask("Remove it?", NULL)
+	       (removal->point ? confirm_ask("Remove the restore point?", NULL)
 			       : confirm_ask("Type the name of the VM to remove its backups",
 					     removal->vms.items[0].name));
 }

@@ -26,23 +26,23 @@ static const char *options_conflict(const struct cli_call *call)
 	bool in_place = cli_has(call, "in-place"), to = cli_has(call, "to");
 
 	if (cli_has(call, "all") && (cli_word(call, 0) || cli_has(call, "as") || in_place || to))
-		return "--all brings back each VM that is missing: leave out NAME, --as, "
-		       "--in-place and --to";
+		return "--all restores every missing VM: omit NAME, --as, --in-place and --to";
 	if (cli_has(call, "as") + in_place + to > 1)
-		return "--as, --in-place and --to are three ways of restoring: choose one";
+		return "--as, --in-place and --to cannot be used together: choose one";
 	if (cli_has(call, "trust") && (in_place || to))
-		return "--trust is not for this: --in-place and --to do not use the point's "
-		       "definition";
+		return "--trust does not apply: --in-place and --to do not use the definition in "
+		       "the restore point";
 	if (cli_has(call, "cloud-init") && !cli_has(call, "as"))
-		return "--cloud-init sets a second VM up: add --as NAME";
+		return "--cloud-init applies only when restoring as a second VM: add --as NAME";
 	if (to && !cli_has(call, "disk"))
-		return "--to writes one disk: say with --disk TARGET which";
+		return "--to writes a single disk: select it with --disk TARGET";
 	if (to && names_other_format(cli_value(call, "to")))
-		return "--to writes FILE.raw or FILE.qcow2: qemu-img convert makes other formats";
+		return "--to must be FILE.raw or FILE.qcow2: for other formats, use qemu-img "
+		       "convert afterwards";
 	if (to && cli_has(call, "volume"))
-		return "--volume is not for this: --to says where the file goes";
+		return "--volume does not apply: --to already specifies where the file is written";
 	if (cli_has(call, "disk") && !in_place && !to)
-		return "--disk goes with --in-place, or with --to FILE";
+		return "--disk requires --in-place or --to FILE";
 	return NULL;
 }
 
@@ -67,9 +67,10 @@ static bool check_not_of_peer(const struct restore *restore, struct ctl *ctl,
 	if (!ctl_ask_list(ctl, ctl_request("peers"), &peers, ret_error))
 		return false;
 	peer = site_find(peers, "key", point->from);
-	return !peer || site_refuse(ret_error, "conflict", "%s is a VM of %s, and may run there: "
-				    "clusterctl replica failover %s takes it over, and --as NAME "
-				    "restores a second VM", restore->found.name,
+	return !peer || site_refuse(ret_error, "conflict",
+				    "%s belongs to %s and may be running there: take it over with "
+				    "clusterctl replica failover %s, or restore it as a second VM "
+				    "with --as NAME", restore->found.name,
 				    field_text(peer, "name"), restore->found.name);
 }
 

@@ -52,7 +52,7 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 	job_begin(ctl, subject->found.name);
 	if (cli_has(ctl->call, "plan"))
 		*ret = json_pack("{s:s,s:s,s:n}", "result", "planned", "text",
-				 "it would be verified", "screenshot");
+				 "the restore point would be verified", "screenshot");
 	else if (!verify_point(ctl, point, &subject->all, cli_has(ctl->call, "sums"), ret,
 			       ret_error))
 		return false;
@@ -140,7 +140,8 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 		job_hear(error.text, true);
 		if (is_leader && !cli_has(ctl->call, "plan") && !subprocess_was_interrupted())
 			tell_not_verified(ctl, query.name, &error);
-		ctl_say("%s is not verified: %s", field_text(vm, "name"), error.text);
+		ctl_say("the backup of %s was not verified: %s",
+			field_text(vm, "name"), error.text);
 		row = json_pack("{s:s,s:o?,s:n,s:s,s:n}", "result", "not-tried", "text",
 				json_string(error.text), "screenshot", "vm", field_text(vm, "name"),
 				"point");
@@ -178,7 +179,7 @@ static int verify_due(struct ctl *ctl)
 	if (ctl->json)
 		return ctl_print_json(json_incref(rows)) ?: exit;
 	if (json_array_size(rows) == 0)
-		ctl_say("nothing to do: no backup is due on this node");
+		ctl_say("nothing to do: no backup is due for verification on this node");
 	return exit;
 }
 
@@ -192,7 +193,8 @@ int cmd_vm_backup_verify(struct ctl *ctl, const struct cli_call *call)
 		return verify_one(ctl);
 	if (!cli_word(call, 0) && !cli_has(call, "sums"))
 		return verify_due(ctl);
-	error = ctl_error_make(EXIT_USAGE, "invalid", "--due boots a point of each VM that is "
-			       "due: leave out %s", cli_word(call, 0) ?: "--sums");
+	error = ctl_error_make(EXIT_USAGE, "invalid",
+			       "--due test-boots a restore point of each VM that is due: omit %s",
+			       cli_word(call, 0) ?: "--sums");
 	return ctl_fail(ctl, &error);
 }

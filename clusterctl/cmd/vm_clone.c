@@ -123,13 +123,14 @@ static bool clone_choose_volume(struct clone *clone, struct ctl_error *ret_error
 			continue;
 		if (volume_disk_is_for(volume))
 			*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-						    "the volume %s has no files, which a clone is "
-						    "made of: choose another with --volume",
+						    "volume %s cannot hold files, which a clone "
+						    "needs: choose another volume with --volume",
 						    field_text(volume, "name"));
 		else if (!new_disk_volume_is_mounted(volume))
 			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-						    "the volume %s is not mounted here: clone on a "
-						    "node that has it (clusterctl volume list)",
+						    "volume %s is not mounted on this node: create "
+						    "the clone on a node that has it mounted "
+						    "(clusterctl volume list)",
 						    field_text(volume, "name"));
 		else
 			break;
@@ -151,16 +152,17 @@ static bool clone_check_name(const struct clone *clone, struct ctl_error *ret_er
 
 	if (!text_valid_name(name, WIRE_NAME_MAX)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the name '%s' is not good here: use 1 to %d letters, "
-					    "digits, '.', '_' and '-', a letter or digit first",
+					    "'%s' is not a valid VM name: use 1 to %d letters, "
+					    "digits, '.', '_' and '-', starting with a letter or "
+					    "digit",
 					    name, WIRE_NAME_MAX);
 		return false;
 	}
 	json_array_foreach(clone->import.vms, i, vm)
 		if (field_is(vm, "name", name)) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-						    "there is a VM '%s' already: give the clone "
-						    "another name", name);
+						    "a VM named '%s' already exists: give the "
+						    "clone another name", name);
 			return false;
 		}
 	return true;
@@ -176,9 +178,9 @@ static bool clone_check_place(const struct clone *clone, struct ctl_error *ret_e
 		return true;
 	if (lstat(kept, &st) == 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "%s has the whole disks of a VM that was never added: "
-					    "add it with clusterctl vm add %s, or give the clone "
-					    "another name", directory, kept);
+					    "%s contains the complete disks of a VM that was never "
+					    "added: add it with clusterctl vm add %s, or give the "
+					    "clone another name", directory, kept);
 	else
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists", STAGING_PLACE_TAKEN, directory);
 	return false;
@@ -194,7 +196,8 @@ static bool clone_take_image(struct clone *clone, const char *path, const char *
 
 	if (source_image_read(path, format, &ret->image, chain, &why) < 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "%s; clone%s on a node that has the disks of %s",
+					    "%s; run this command%s on a node that has the disks "
+					    "of %s",
 					    buf_str(&why), ctl_as_root(),
 					    field_text(clone->source, "name"));
 		return false;
@@ -212,20 +215,21 @@ static const char *disk_obstacle(const struct clone *clone, const struct foreign
 	_cleanup_(buf_free) struct buf why = { 0 };
 
 	if (!volume)
-		return "it lies on no volume, so this node may see another disk under that name";
+		return "it is not on a volume, so its path may refer to a different disk on this "
+		       "node";
 	if (!text_valid_name(target, WIRE_NAME_MAX))
-		return "its target is no name like vda";
+		return "its target must be a name like vda";
 	if (clone->import.copies_n + clone->overlays_n + 1 >= IMPORT_COPIES_MAX)
 		return "the VM has too many disks";
 	if (clone->linked && volume_disk_is_for(volume))
-		return "its volume has no files for a linked clone to build on: leave --linked out";
+		return "its volume cannot hold files, which a linked clone needs: omit --linked";
 	/* Placement and fencing know the volumes of a VM's disks, not those of backing files. */
 	if (clone->linked && !field_is(volume, "target", clone->import.volume))
-		return "a linked clone must be on the volume that has all disks of its template: "
-		       "leave --linked out";
+		return "a linked clone must be on the same volume as all disks of its template: "
+		       "omit --linked";
 	if (domain_import_check_copy(foreign, target, clone->linked ? "qcow2" : NULL, &why) < 0)
-		return "it is encrypted or a part of a file, which only a full clone of a raw file "
-		       "keeps";
+		return "it is encrypted or uses only part of a file, which is supported only for a "
+		       "full clone of a raw file";
 	return NULL;
 }
 
@@ -255,7 +259,7 @@ static bool clone_take_disk(struct clone *clone, struct foreign *foreign, const 
 	if (!clone_take_image(clone, field_text(disk, "source"), format, copy, chain, ret_error))
 		return false;
 	path = import_place(import, copy->file);
-	ctl_say("%s: %s, %s %s", target, path, clone->linked ? "built on" : "a copy of",
+	ctl_say("%s: %s, %s %s", target, path, clone->linked ? "based on" : "a copy of",
 		copy->image.path);
 	domain_import_suit_copy(foreign, target, copy->format, &said);
 	domain_import_move_disk(foreign, target, path, copy->format);
@@ -297,7 +301,8 @@ static bool clone_take_variables(struct clone *clone, struct ctl_error *ret_erro
 		return true;
 	import->has_place = true;
 	if (!path || !volume_holding(clone, path)) {
-		ctl_say("- the variables of its UEFI firmware lie on no volume: it gets new ones");
+		ctl_say("- the source's UEFI variables are not on a volume, so the clone gets new "
+			"ones");
 		return true;
 	}
 	if (access(path, F_OK) < 0 && errno == ENOENT &&
@@ -343,9 +348,9 @@ static void clone_settle_disks(const struct clone *clone, struct hardware *hardw
 			domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK,
 					   field_text(disk, "target"));
 		if (is_seed && !seed_is_asked(&clone->import.seed))
-			ctl_say("- the seed of cloud-init stays with the source: without "
-				"--cloud-init the guest may keep its host name and keys, and have "
-				"no network, because its MAC addresses are new");
+			ctl_say("- the cloud-init seed is not copied: without --cloud-init, the "
+				"guest may keep the source's host name and keys, and may have no "
+				"network because its MAC addresses are new");
 		else if (!is_seed && *path && !is_copied(disk))
 			ctl_say("%s: %s, shared with the source", field_text(disk, "target"), path);
 	}
@@ -474,7 +479,7 @@ static bool finish_files(struct import *import, const char *directory, struct ct
 
 		if (source_image_overlay(&clone->overlays[i].image, path, &why) == 0)
 			continue;
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not made: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot create %s: %s",
 					    import->name, buf_str(&why));
 		return false;
 	}
@@ -485,8 +490,8 @@ static bool finish_files(struct import *import, const char *directory, struct ct
 	if (strcmp(buf_str(&stamp), buf_str(&clone->stamp)) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "stale",
-				    "another program wrote to the disks of %s meanwhile, so the "
-				    "copy may be damaged: clone it again",
+				    "another program wrote to the disks of %s during cloning, so "
+				    "the copy may be damaged: clone the VM again",
 				    field_text(clone->source, "name"));
 	return false;
 }
@@ -533,7 +538,7 @@ static void clone_say_lost_settings(const struct clone *clone)
 		settings_compare(clone->source, vm, import->call, &lost);
 	}
 	if (lost.len)
-		ctl_say("These settings stay with the source:%s", buf_str(&lost));
+		ctl_say("These settings are not copied from the source:%s", buf_str(&lost));
 	settings_say_replicas(clone->source, import->name);
 }
 
@@ -567,8 +572,9 @@ static int clone_make(struct clone *clone)
 	else if (!added && (exit == EXIT_FAILED || exit == EXIT_NO_SUCH))
 		clone_undo(clone);
 	else if (!added)
-		ctl_say("%s stays, for the cluster may have the clone. If clusterctl vm list does "
-			"not show it, repeat the command, which says what to do.", directory);
+		ctl_say("%s was kept, because the clone may have been added to the cluster. If "
+			"clusterctl vm list does not show the clone, repeat the command for "
+			"further instructions.", directory);
 	return exit;
 }
 

@@ -45,9 +45,10 @@ static void report_console_open(struct session *session, const struct vm_locatio
 	if (!session->node)
 		ctl_say("Console of %s on %s.%s", session->name, place->node, escape);
 	else if (strcmp(session->node, place->node) == 0)
-		ctl_say("Console of %s on %s, open again.%s", session->name, place->node, escape);
+		ctl_say("Reconnected to the console of %s on %s.%s",
+			session->name, place->node, escape);
 	else
-		ctl_say("%s moved from %s to %s; here is its console.%s", session->name,
+		ctl_say("%s moved from %s to %s; reconnected to its console.%s", session->name,
 			session->node, place->node, escape);
 	free(session->node);
 	session->node = mem_strdup(place->node);
@@ -66,11 +67,11 @@ static struct ctl_error error_of_place(const struct session *session,
 
 	if (is_state(place, "stopped") && strcmp(place->wanted, "stopped") != 0)
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
-				      "%s does not run yet, so it has no console; why: "
-				      "clusterctl vm show %s", name, name);
+				      "%s is not running yet, so it has no console; to see why, "
+				      "run clusterctl vm show %s", name, name);
 	if (is_state(place, "stopped") || is_state(place, "failed"))
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
-				      "%s is %s, so it has no console: clusterctl vm start %s",
+				      "%s is %s, so it has no console: run clusterctl vm start %s",
 				      name, place->state, name);
 	if (is_state(place, "stopping"))
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
@@ -78,14 +79,16 @@ static struct ctl_error error_of_place(const struct session *session,
 				      name, why);
 	if (is_state(place, "starting"))
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
-				      "%s is only starting, so it has no console yet: try again "
-				      "soon (%s)", name, why);
+				      "%s is still starting, so it has no console yet: try again "
+				      "shortly (%s)", name, why);
 	if (!vm_location_is_alive(place))
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
-				      "no console of %s now: its state is %s%s%s%s%s",
+				      "the console of %s is not available: the VM's state is "
+				      "%s%s%s%s%s",
 				      session->name, place->state, *place->node ? ", on " : "",
 				      place->node, *place->why ? ": " : "", place->why);
-	return ctl_error_make(EXIT_FAILED, "wrong-state", "no console of %s on %s (%s): %s",
+	return ctl_error_make(EXIT_FAILED, "wrong-state",
+			      "cannot open the console of %s on %s (%s): %s",
 			      session->name, place->node, place->uri, why);
 }
 
@@ -98,11 +101,11 @@ static struct ctl_error error_of_busy(const struct session *session,
 	if (session->node && strcmp(session->node, place->node) == 0 &&
 	    session->generation == place->generation && !session->cut)
 		return ctl_error_make(EXIT_FAILED, "busy",
-				      "the console of %s on %s was taken over by another console; "
+				      "the console of %s on %s was taken over by another session; "
 				      "to take it back: clusterctl vm console %s --force",
 				      name, place->node, name);
 	return ctl_error_make(EXIT_FAILED, "busy",
-			      "somebody else has the console of %s on %s (%s); to end their "
+			      "somebody else is using the console of %s on %s (%s); to end their "
 			      "session: clusterctl vm console %s --force",
 			      name, place->node, why, name);
 }
@@ -152,7 +155,7 @@ static bool open_again(struct session *session, struct console **ret, struct ctl
 static int report_vm_off(struct session *session, struct ctl_error *error)
 {
 	ctl_error_free(error);
-	ctl_say("%s is off; its console has ended.", session->name);
+	ctl_say("%s is off; its console was closed.", session->name);
 	return EXIT_OK;
 }
 
@@ -172,7 +175,8 @@ static int console_session_run(struct session *session, struct console *console)
 			fputs("\r\n", stderr);
 		if (end != CONSOLE_CLOSED && end != CONSOLE_CUT)
 			return end == CONSOLE_LEFT ? EXIT_OK : EXIT_FAILED;
-		ctl_say("The console of %s on %s has ended; asking where it is now.", session->name,
+		ctl_say("The console of %s on %s was closed; checking where the VM is now.",
+			session->name,
 			session->node);
 		/* Never end another user's session on the new node. */
 		session->take_over = false;
@@ -229,7 +233,8 @@ int cmd_vm_console(struct ctl *ctl, const struct cli_call *call)
 	session.libvirt_uri = conf.libvirt_uri;
 	session.take_over = cli_has(call, "force");
 	if (console_init() < 0) {
-		error = ctl_error_make(EXIT_FAILED, "not-ready", "libvirt cannot be used here");
+		error = ctl_error_make(EXIT_FAILED, "not-ready",
+				       "libvirt cannot be used on this node");
 		return ctl_fail(ctl, &error);
 	}
 	console_watch_escape();

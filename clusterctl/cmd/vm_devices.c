@@ -136,7 +136,7 @@ int cmd_vm_disk_list(struct ctl *ctl, const struct cli_call *call)
 	static const struct device_list list = {
 		"disks", describe_disk,
 		{ .columns = columns, .right = 0xf << 3, .row = row_of_disk, .undated = true,
-		  .empty = "No disks; clusterctl vm disk add adds one." },
+		  .empty = "No disks; add one with clusterctl vm disk add." },
 	};
 
 	return list_devices(ctl, call, &list);
@@ -176,7 +176,7 @@ int cmd_vm_nic_list(struct ctl *ctl, const struct cli_call *call)
 	static const struct device_list list = {
 		"nics", describe_nic,
 		{ .columns = columns, .right = 1 << 4 | 1 << 6, .row = row_of_nic, .undated = true,
-		  .empty = "No network cards; clusterctl vm nic add adds one." },
+		  .empty = "No network cards; add one with clusterctl vm nic add." },
 	};
 
 	return list_devices(ctl, call, &list);

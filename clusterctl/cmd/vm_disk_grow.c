@@ -55,8 +55,8 @@ static bool growth_is_same_image(struct ctl *ctl, const struct growth *growth,
 	    !field_lists(json_object_get(facts, "lacks"), growth->path))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-				    "by this node's last check, its %s is not the file that %s has "
-				    "written; run this on the node where it ran last",
+				    "at the last check, %s on this node was not the file that %s "
+				    "wrote; run this command on the node where the VM last ran",
 				    growth->path, growth->vm);
 	return false;
 }
@@ -105,8 +105,8 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 	size = normalized ? normalized : size;
 	if (!size[strspn(size, "0123456789")] || text_parse_mib(size, &mib) < 0 || !mib) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "a size is whole MiB with a unit, like 40G, or +10G "
-					    "for that much more, not '%s'",
+					    "the size must be a multiple of 1 MiB with a unit, "
+					    "like 40G (new size) or +10G (increase), not '%s'",
 					    word);
 		return false;
 	}
@@ -121,14 +121,15 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 	if (bytes < growth->now.bytes)
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"the disk %s of %s has %s, and cannot shrink; +%s would add that much",
+			"disk %s of %s is already %s and cannot shrink; to grow it by that amount, "
+			"use +%s",
 			growth->target, growth->vm, text_format_bytes(now, growth->now.bytes),
 			size);
 	else if (!growth->on_volume && image_size_is_reserved(&growth->now) &&
 		 bytes - growth->now.bytes > growth->now.free)
 		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
-					    "%s needs %s more, and its volume has %s left: make "
-					    "room, or clusterctl volume grow",
+					    "%s needs %s more, but its volume has only %s free: "
+					    "free up space, or run clusterctl volume grow",
 					    growth->path,
 					    text_format_bytes(more, bytes - growth->now.bytes),
 					    text_format_bytes(room, growth->now.free));
@@ -163,8 +164,9 @@ static bool growth_enlarge_image(struct ctl *ctl, const struct growth *growth,
 	    json_array_size(json_object_get(growth->record, "maybe")) ||
 	    *field_text(growth->record, "image") || *field_text(growth->record, "last_known")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-					    "%s does not run, but may start or run unseen: it must "
-					    "be managed, and run or be stopped",
+					    "%s is not known to be running, but may start or "
+					    "already be running: it must be managed, and either "
+					    "running or stopped",
 					    growth->vm);
 		return false;
 	}
@@ -177,7 +179,7 @@ static bool growth_enlarge_image(struct ctl *ctl, const struct growth *growth,
 	if (image_size_grow(growth->path, growth->format, growth->bytes, &why) == 0)
 		return true;
 	*ret_error =
-		ctl_error_make(EXIT_FAILED, "invalid", "%s has not grown: %s", growth->path, why);
+		ctl_error_make(EXIT_FAILED, "invalid", "cannot grow %s: %s", growth->path, why);
 	return false;
 }
 
@@ -188,8 +190,8 @@ static void growth_reserve(const struct growth *growth, bool is_done)
 	int r = -EOPNOTSUPP;
 
 	if (growth->bytes > growth->now.used + growth->now.free)
-		ctl_say("Warning: its volume has only %s left; the guest is paused when that is "
-			"used",
+		ctl_say("Warning: the disk's volume has only %s free; the guest will be paused if "
+			"the volume fills up",
 			text_format_bytes(room, growth->now.free));
 	if (!image_size_is_reserved(&growth->now) || growth->bytes == growth->now.bytes)
 		return;
@@ -197,7 +199,8 @@ static void growth_reserve(const struct growth *growth, bool is_done)
 		r = image_size_reserve(growth->path, growth->format, growth->now.bytes,
 				       growth->bytes);
 	if (r < 0)
-		ctl_say("Warning: the new part of %s takes its room only as the guest fills it%s%s",
+		ctl_say("Warning: the added space of %s is allocated only as the guest writes to "
+			"it%s%s",
 			growth->path, r == -EOPNOTSUPP ? "" : ": ",
 			r == -EOPNOTSUPP ? "" : strerror(-r));
 }
@@ -216,8 +219,8 @@ static int growth_tell(struct ctl *ctl, const struct growth *growth, bool plan,
 			   : ctl_fail(ctl, &error);
 
 	if (exit != EXIT_OK && !plan && growth->bytes > growth->now.bytes)
-		ctl_say("%s has grown to %" PRIu64 " MiB all the same. Do not add to it again; "
-			"finish with: %s vm disk grow %s %s %" PRIu64 "M",
+		ctl_say("%s has nevertheless grown to %" PRIu64 " MiB. Do not add to its size "
+			"again; finish with: %s vm disk grow %s %s %" PRIu64 "M",
 			growth->path, growth->bytes / MIB, ctl_cli.program, growth->vm,
 			growth->target, growth->bytes / MIB);
 	return exit;
@@ -271,7 +274,7 @@ static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growt
 		json_decref(verdict);
 		error = ctl_error_make(
 			EXIT_FAILED, "stale",
-			"%s has just stopped, and its disk has not grown: repeat the command",
+			"%s has just stopped, so its disk was not grown: repeat the command",
 			growth->vm);
 		return ctl_fail(ctl, &error);
 	}

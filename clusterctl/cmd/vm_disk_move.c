@@ -121,16 +121,17 @@ static bool place_device(struct disk_move *move, struct ctl_error *ret_error)
 
 	if (!bytes) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "the size of %s cannot be read: run this%s on a "
-					    "node that has it, and move an image that is neither "
-					    "raw nor qcow2 to a volume with files first",
+					    "cannot read the size of %s: run this%s on a node that "
+					    "has the image. If it is neither raw nor qcow2, first "
+					    "move it to a volume that holds files",
 					    field_text(move->disk, "source"), ctl_as_root());
 		return false;
 	}
 	if (bytes % EXTENT) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "a disk on %s has a multiple of 4 MiB: clusterctl vm "
-					    "disk grow %s %s %" PRIu64 "M first", volume, move->vm,
+					    "the size of a disk on %s must be a multiple of 4 MiB: "
+					    "run clusterctl vm disk grow %s %s %" PRIu64 "M first",
+					    volume, move->vm,
 					    move->target, (bytes / EXTENT + 1) * (EXTENT / MIB));
 		return false;
 	}
@@ -163,16 +164,17 @@ static bool stay_on_volume(struct disk_move *move, struct ctl_error *ret_error)
 	if (!move->disk)
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "%s has no disk '%s': clusterctl vm disk list %s shows "
-					    "them", move->vm, move->target, move->vm);
+					    "its disks", move->vm, move->target, move->vm);
 	else if (field_is(move->disk, "format", "qcow2"))
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "disk %s of %s is a qcow2 image, and so it is tracked "
-					    "already", move->target, move->vm);
+					    "disk %s of %s is a qcow2 image, so its changes are "
+					    "already tracked", move->target, move->vm);
 	else if (!volume || volume_disk_is_for(volume))
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "only an image file on a volume can be tracked, and %s "
-					    "is none: clusterctl vm disk move %s %s VOLUME "
-					    "--format qcow2", field_text(move->disk, "source"),
+					    "changes can only be tracked for an image file on a "
+					    "volume, which %s is not: run clusterctl vm disk move "
+					    "%s %s VOLUME --format qcow2",
+					    field_text(move->disk, "source"),
 					    move->vm, move->target);
 	else
 		move->to = field_text(volume, "name");
@@ -204,12 +206,12 @@ static void add_move_warnings(const struct disk_move *move, json_t *verdict)
 	json_array_extend(warnings, json_object_get(verdict, "warnings"));
 	if (*missing)
 		json_array_append_new(warnings,
-				      json_sprintf("%s cannot run on %s afterwards, where volume "
-						   "%s is missing", move->vm, missing,
+				      json_sprintf("%s will no longer be able to run on %s, where "
+						   "volume %s is missing", move->vm, missing,
 						   field_text(move->volume, "name")));
 	if (!find_present_volume(move))
 		json_array_append_new(warnings,
-				      json_sprintf("%s lies on no volume, and is not deleted",
+				      json_sprintf("%s is not on a volume, and will not be deleted",
 						   field_text(move->disk, "source")));
 	json_object_set_new(verdict, "warnings", warnings);
 }
@@ -224,16 +226,17 @@ static void add_plan_steps(const struct disk_move *move, json_t *verdict)
 				    field_text(move->disk, "source"),
 				    field_text(move->volume, "name"),
 				    field_is(move->record, "wanted", "stopped")
-					    ? "with the VM started but its processors stopped"
-					    : "and the guest paused for a moment at the end"));
+					    ? "with the VM started but its vCPUs paused"
+					    : "with a brief pause of the guest at the end"));
 	if (move->size.used && !json_array_size(json_object_get(move->disk, "chain")))
 		json_array_append_new(steps,
-				      json_sprintf("It has %s, and takes %s now.",
+				      json_sprintf("The disk's size is %s, of which %s is "
+						   "allocated.",
 						   text_format_bytes(size, move->size.bytes),
 						   text_format_bytes(used, move->size.used)));
 	if (json_array_size(json_object_get(move->disk, "chain")))
-		json_array_append_new(steps, json_string("The copy has the data of the images that "
-							 "it is built on; these stay."));
+		json_array_append_new(steps, json_string("The copy includes the data of the disk's "
+							 "backing images, which are kept."));
 	snapshot_steps_say(steps);
 	json_object_set_new(verdict, "steps", steps);
 }
@@ -246,7 +249,8 @@ static void drop_left_device(struct ctl *ctl, const struct disk_move *move, cons
 	struct ctl_error error = { 0 };
 
 	if (name && !(is_over && volume_disk_drop(ctl, field_text(lvm, "name"), name, &error)))
-		ctl_say("Once the VM no longer has %s: clusterctl volume set %s drop=%s", path,
+		ctl_say("Once the VM no longer uses %s, delete it with clusterctl volume set %s "
+			"drop=%s", path,
 			field_text(lvm, "name"), name);
 	ctl_error_free(&error);
 }
@@ -283,7 +287,7 @@ static bool copy_may_fit(const struct disk_move *move, struct ctl_error *ret_err
 	    spare_space_measure_copy(&copy, &space) < 0 ||
 	    spare_space_check_copy(field_text(move->volume, "target"), "", &space, &why) != -ENOSPC)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity", "disk %s would stay %s: %s",
+	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity", "disk %s would remain at %s: %s",
 				    move->target, copy.source, buf_str(&why));
 	return false;
 }
@@ -311,8 +315,8 @@ static void reserve_moved_disk(struct ctl *ctl, const json_t *disk)
 			    ? image_size_reserve(path, format, 0, size.bytes)
 			    : -ENOSPC;
 	if (r < 0)
-		ctl_say("Warning: the space of %s cannot be reserved from this node, so it may "
-			"take space only as the guest fills it: %s", path, strerror(-r));
+		ctl_say("Warning: the space for %s cannot be reserved from this node, so it may be "
+			"allocated only as the guest writes to it: %s", path, strerror(-r));
 }
 
 /* The record tells where the disk is, whatever has become of the operation. */
@@ -331,12 +335,13 @@ static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, in
 	if (move->device.n && (!is_over || strcmp(now, from) == 0))
 		drop_left_device(ctl, move, move->device.disks[0].path, is_over);
 	if (is_over && strcmp(now, from) != 0)
-		ctl_say("It is %s now.", now);
+		ctl_say("The disk is now at %s.", now);
 	if (is_over && strcmp(now, from) != 0 && move_keeps_reservation(move))
 		reserve_moved_disk(ctl, find_moving_disk(vm, move->target));
 	else if (!is_over && move_keeps_reservation(move))
-		ctl_say("Warning: the new image may take space only as the guest fills it, because "
-			"this command reserves that when it has waited for the end of the move.");
+		ctl_say("Warning: the new image may be allocated only as the guest writes to it, "
+			"because this command reserves the space only if it waits for the move to "
+			"finish.");
 	ctl_error_free(&error);
 	json_decref(vm);
 }
@@ -347,8 +352,9 @@ static int disk_move_run(struct ctl *ctl, const struct cli_call *call, const cha
 	_cleanup_(disk_move_free) struct disk_move move = { .vm = cli_word(call, 0),
 							    .target = cli_word(call, 1),
 							    .to = to, .format = format };
-	struct change change = { .name = move.vm, .done = to ? "the disk of %s is moved"
-							     : "the disk of %s is tracked" };
+	struct change change = { .name = move.vm, .done = to ? "the disk of %s was moved"
+							     : "changes to the disk of %s are now "
+							       "tracked" };
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 	int exit;

@@ -131,9 +131,9 @@ static bool has_terminal_for_editor(const char *name, struct ctl_error *ret_erro
 	if ((isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) || !needs_terminal(words.items[0]))
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "the editor (%s) needs a terminal, and there is none; a script "
-				    "may take the new definition from a file: EDITOR='cp FILE' "
-				    "clusterctl vm edit %s",
+				    "the editor (%s) needs a terminal; in a script, supply the new "
+				    "definition from a file: EDITOR='cp FILE' clusterctl vm edit "
+				    "%s",
 				    words.items[0], name);
 	return false;
 }
@@ -149,7 +149,7 @@ static bool run_editor(struct edit *edit, struct ctl_error *ret_error)
 	if (r == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "the editor (%s) %s%s", words.items[0],
-				    r == -ECHILD ? "ended with an error" : "cannot be run: ",
+				    r == -ECHILD ? "exited with an error" : "cannot be run: ",
 				    r == -ECHILD ? "" : strerror(-r));
 	return false;
 }
@@ -183,7 +183,7 @@ static bool is_as_before(const struct edit *edit)
 
 static void keep_file(struct edit *edit)
 {
-	ctl_say("Your text is kept in %s", edit->path);
+	ctl_say("Your edits are saved in %s", edit->path);
 	free(edit->path);
 	edit->path = NULL;
 }
@@ -256,7 +256,8 @@ static json_t *edit_request(const struct edit *edit, const char *xml)
 static enum round send_text(struct edit *edit, const char *xml, int *ret_exit)
 {
 	struct change change = { .name = edit->name,
-				 .done = edit->has_memory ? "%s is changed from its next start on"
+				 .done = edit->has_memory ? "the changes to %s take effect at its "
+							    "next start"
 							  : "%s is changed" };
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
@@ -352,7 +353,8 @@ int cmd_vm_edit(struct ctl *ctl, const struct cli_call *call)
 	outlive_signals();
 	r = edit_write_file(&edit);
 	if (r < 0) {
-		error = ctl_error_make(EXIT_FAILED, "invalid", "no file to edit: %s", strerror(-r));
+		error = ctl_error_make(EXIT_FAILED, "invalid",
+				       "cannot create a temporary file to edit: %s", strerror(-r));
 		return ctl_fail(ctl, &error);
 	}
 	while (edit_round(&edit, &exit) == ROUND_AGAIN)

@@ -51,9 +51,10 @@ static const struct size_key {
 	int (*parse)(const char *text, uint64_t *ret);
 	const char *form;
 } size_keys[] = {
-	{ "memory", "memory_mib", "memory_max_mib", text_parse_mib, "4G, or 4G/16G with room to "
-								    "grow while it runs" },
-	{ "vcpus", "vcpus", "vcpus_max", parse_vcpus, "2, or 2/8 with room to grow while it runs" },
+	{ "memory", "memory_mib", "memory_max_mib", text_parse_mib,
+	  "4G, or 4G/16G to allow growth while the VM runs" },
+	{ "vcpus", "vcpus", "vcpus_max", parse_vcpus,
+	  "2, or 2/8 to allow growth while the VM runs" },
 };
 
 static const struct size_key *find_size_key(const char *key)
@@ -74,7 +75,8 @@ static bool put_size(json_t *request, const struct size_key *key, const char *va
 
 	if (key->parse(now, &n) < 0 || !n || n > UINT32_MAX ||
 	    (slash && (key->parse(slash + 1, &max) < 0 || max < n || max > UINT32_MAX))) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is like %s, not '%s'",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "%s must look like %s, not '%s'",
 					    key->key, key->form, value);
 		return false;
 	}
@@ -163,7 +165,7 @@ static int set_boot_order(struct ctl *ctl, const struct cli_call *call)
 						      cli_word(call, 0), "order",
 						      find_boot_order(call)));
 	error = ctl_error_make(EXIT_USAGE, "invalid",
-			       "boot is set in a command of its own: it changes the definition");
+			       "set boot in a separate command, because it changes the definition");
 	return ctl_fail(ctl, &error);
 }
 
@@ -180,9 +182,10 @@ int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 	if (sizes || cli_has(call, "next-start")) {
 		error = ctl_error_make(
 			EXIT_USAGE, "invalid",
-			sizes ? "memory and vcpus are set in a command of their own: the guest has "
-				"a say in them"
-			      : "--next-start goes with memory and vcpus; settings hold at once");
+			sizes ? "set memory and vcpus in a separate command, because changing them "
+				"depends on the guest"
+			      : "--next-start applies only to memory and vcpus; other settings "
+				"take effect immediately");
 		return ctl_fail(ctl, &error);
 	}
 	return change_command(
@@ -247,11 +250,11 @@ static const char *choose_format(const struct cli_call *call, const char *path,
 	    begins_as_qcow2(path) == (strcmp(by_name, "qcow2") == 0))
 		return format ? format : by_name;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "%s is %s by its name, and begins %s: say which with --format "
-				    "raw or --format qcow2",
+				    "the name of %s suggests %s, but its content %s: specify "
+				    "--format raw or --format qcow2",
 				    path, by_name,
-				    strcmp(by_name, "raw") == 0 ? "like a qcow2 image"
-								: "like no such image");
+				    strcmp(by_name, "raw") == 0 ? "looks like qcow2"
+								: "does not match");
 	return NULL;
 }
 
@@ -265,7 +268,8 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	int fd;
 
 	if (text_parse_size(size, &bytes) < 0 || !bytes) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "a size is like 20G, not '%s'",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+					    "the size must look like 20G, not '%s'",
 					    size);
 		return false;
 	}
@@ -274,7 +278,7 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	if (fd < 0) {
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, errno == EEXIST ? "exists" : "invalid", "%s%s%s", path,
-			errno == EEXIST ? " is there already: leave --size out to add it as it is"
+			errno == EEXIST ? " already exists: omit --size to add the existing image"
 					: ": ",
 			errno == EEXIST ? "" : strerror(errno));
 		return false;
@@ -284,7 +288,7 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	ctl_disconnect(ctl);
 	if (new_disk_create(path, format, bytes, false, &why) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not made: %s", path, why);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot create %s: %s", path, why);
 	unlink(path);
 	return false;
 }
@@ -312,15 +316,16 @@ static bool disk_prepare_file(struct ctl *ctl, const struct cli_call *call, cons
 	if (!is_missing(path))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "there is no %s: --size 20G makes it, with that size", path);
+				    "%s does not exist: to create it, specify a size, such as "
+				    "--size 20G", path);
 	return false;
 }
 
 /* The guest may have the disk although the operation has not succeeded, so its file is kept. */
 static void say_disk_stays(const char *vm, const char *path, const char *format)
 {
-	ctl_say("%s, which was made for it, stays: to use it in another try, type clusterctl vm "
-		"disk add %s %s --format %s", path, vm, path, format);
+	ctl_say("The newly created image %s was kept: to try again with it, run clusterctl vm disk "
+		"add %s %s --format %s", path, vm, path, format);
 }
 
 /* If the cluster refuses the disk, a file that was made for it is removed: it is empty. */
@@ -442,9 +447,10 @@ static bool disk_is_meant(const struct cli_call *call, const char *path,
 	    !looks_like_cd(path))
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "%s is a CD image: clusterctl vm cd insert %s %s puts it into "
-				    "a drive. To add it as a disk, use --readonly, or --format raw "
-				    "to let the guest write to it", path, cli_word(call, 0),
+				    "%s is a CD image: insert it into a drive with clusterctl vm "
+				    "cd insert %s %s. To add it as a disk, use --readonly, or "
+				    "--format raw to let the guest write to it",
+				    path, cli_word(call, 0),
 				    cli_word(call, 1));
 	return false;
 }
@@ -504,7 +510,8 @@ int cmd_vm_cd_insert(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	if (!is_missing(path))
 		return cd_send(ctl, call, "vm-cd-insert", path);
-	error = ctl_error_make(EXIT_FAILED, "invalid", "there is no %s: copy the image there first",
+	error = ctl_error_make(EXIT_FAILED, "invalid",
+			       "%s does not exist: copy the image there first",
 			       path);
 	return ctl_fail(ctl, &error);
 }
@@ -531,7 +538,7 @@ static int send_settings(struct ctl *ctl, const struct cli_call *call, size_t fi
 		if (json_object_get(request, key)) {
 			json_decref(request);
 			error = ctl_error_make(EXIT_USAGE, "invalid",
-					       "%s is given twice: '%s' is too much", key,
+					       "%s is given twice: remove '%s'", key,
 					       call->words[i]);
 			return ctl_fail(ctl, &error);
 		}
@@ -567,7 +574,8 @@ int cmd_vm_nic_set(struct ctl *ctl, const struct cli_call *call)
 
 	if (call->words_n == 2 && !strchr(word, '=')) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "'%s' is no setting: write one like bridge=br0 or link=down",
+				       "'%s' is not a valid setting: it must look like bridge=br0 "
+				       "or link=down",
 				       word);
 		return ctl_fail(ctl, &error);
 	}

@@ -23,19 +23,22 @@ static const struct {
 	unsigned modes;
 	const char *instead;
 } applies_to[] = {
-	{ "name", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node keeps its name; virsh "
-						 "domrename there changes it while it is off" },
-	{ "copy-disks", IMPORT_DEFINITION, "disk images go to --volume" },
-	{ "yes", IMPORT_DEFINITION, "nothing is asked" },
-	{ "trust", IMPORT_DEFINITION, "only a definition of libvirt can name parts of a node" },
-	{ "volume", IMPORT_IMAGES, "--copy-disks VOLUME copies the disks of a definition" },
-	{ "memory", IMPORT_IMAGES, "the definition says it" },
-	{ "vcpus", IMPORT_IMAGES, "the definition says it" },
-	{ "firmware", IMPORT_IMAGES, "the definition says it" },
-	{ "bus", IMPORT_IMAGES, "the definition says it" },
-	{ "cloud-init", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
-	{ "network", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
-	{ "format", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain of a node stays as it is" },
+	{ "name", IMPORT_DEFINITION | IMPORT_IMAGES,
+	  "a domain imported from a node keeps its name; rename it there with virsh domrename "
+	  "while it is off" },
+	{ "copy-disks", IMPORT_DEFINITION, "use --volume to choose where disk images are copied" },
+	{ "yes", IMPORT_DEFINITION, "this kind of import does not ask for confirmation" },
+	{ "trust", IMPORT_DEFINITION, "only a libvirt definition can refer to a node's resources" },
+	{ "volume", IMPORT_IMAGES, "use --copy-disks VOLUME to copy the disks of a definition" },
+	{ "memory", IMPORT_IMAGES, "the value comes from the definition" },
+	{ "vcpus", IMPORT_IMAGES, "the value comes from the definition" },
+	{ "firmware", IMPORT_IMAGES, "the value comes from the definition" },
+	{ "bus", IMPORT_IMAGES, "the value comes from the definition" },
+	{ "cloud-init", IMPORT_DEFINITION | IMPORT_IMAGES,
+	  "a domain on a node is imported unchanged" },
+	{ "network", IMPORT_DEFINITION | IMPORT_IMAGES,
+	  "a domain on a node is imported unchanged" },
+	{ "format", IMPORT_DEFINITION | IMPORT_IMAGES, "a domain on a node is imported unchanged" },
 };
 
 static bool options_fit(const struct cli_call *call, enum import_mode import_mode,
@@ -45,9 +48,10 @@ static bool options_fit(const struct cli_call *call, enum import_mode import_mod
 		if (!cli_has(call, applies_to[i].option) || (applies_to[i].modes & import_mode))
 			continue;
 		*ret_error = ctl_error_make(
-			EXIT_USAGE, "invalid", "--%s is not for this: %s", applies_to[i].option,
+			EXIT_USAGE, "invalid",
+			"--%s does not apply to this import: %s", applies_to[i].option,
 			import_mode == IMPORT_DOMAIN && !(applies_to[i].modes & IMPORT_DEFINITION)
-				? "a domain of a node stays as it is"
+				? "a domain on a node is imported unchanged"
 				: applies_to[i].instead);
 		return false;
 	}
@@ -106,8 +110,8 @@ static bool check_single_source(const struct cli_call *call, enum file_type brou
 	if (brought != BROUGHT_DEFINITION || !cli_word(call, 1))
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "%s is a definition, and is imported by itself: it names its "
-				    "disks",
+				    "%s is a definition, which already lists its disks: import it "
+				    "without other files",
 				    cli_word(call, 0));
 	return false;
 }
@@ -152,24 +156,25 @@ static bool warm_options_fit(const struct cli_call *call, struct ctl_error *ret_
 		const char *option, *instead;
 		bool is_of_libvirt; /* only then it does not apply */
 	} others[] = {
-		{ "from", "that takes over a domain whose disks are on a volume already" },
-		{ "copy-disks", "the copies go to --volume" },
-		{ "format", "the setting vm.disk_format says it" },
-		{ "cloud-init", "the guest stays as it is" },
-		{ "yes", "nothing is asked" },
-		{ "memory", "the definition says it", true },
-		{ "vcpus", "the definition says it", true },
-		{ "firmware", "the definition says it", true },
-		{ "bus", "the definition says it", true },
+		{ "from", "that option takes over a domain whose disks are already on a volume" },
+		{ "copy-disks", "use --volume to choose where the disks are copied" },
+		{ "format", "the setting vm.disk_format determines the format" },
+		{ "cloud-init", "the guest is imported unchanged" },
+		{ "yes", "this kind of import does not ask for confirmation" },
+		{ "memory", "the value comes from the definition", true },
+		{ "vcpus", "the value comes from the definition", true },
+		{ "firmware", "the value comes from the definition", true },
+		{ "bus", "the value comes from the definition", true },
 	};
 	const char *source = cli_value(call, "warm");
 
 	for (size_t i = 0; !source && i < ARRAY_SIZE(only); i++)
 		if (cli_has(call, only[i])) {
 			*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-						    "--%s goes with --warm SOURCE%s", only[i],
+						    "--%s requires --warm SOURCE%s", only[i],
 						    strcmp(only[i], "plan") == 0
-							    ? "; --print shows other imports"
+							    ? "; use --print to preview other "
+							      "imports"
 							    : "");
 			return false;
 		}
@@ -177,7 +182,8 @@ static bool warm_options_fit(const struct cli_call *call, struct ctl_error *ret_
 		if (cli_has(call, others[i].option) &&
 		    (!others[i].is_of_libvirt || strncmp(source, "qemu", 4) == 0)) {
 			*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-						    "--%s is not for --warm: %s", others[i].option,
+						    "--%s cannot be used with --warm: %s",
+						    others[i].option,
 						    others[i].instead);
 			return false;
 		}
@@ -215,8 +221,8 @@ int cmd_vm_import(struct ctl *ctl, const struct cli_call *given)
 		return import_by_passes(ctl, call);
 	if (!cli_word(call, 0) && !is_domain) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "say what to import: a definition, disk images, or with "
-				       "--from NODE a domain of that node's libvirt");
+				       "specify what to import: a definition, disk images, or a "
+				       "libvirt domain with --from NODE");
 		return ctl_fail(ctl, &error);
 	}
 	if ((!is_domain && (!source_from_directory(&normalized, &file, &error) ||

@@ -224,15 +224,15 @@ static bool are_unused(struct ctl *ctl, const struct removal *removal, struct ct
 		used = ok ? find_used(removal, whole) : NULL;
 		if (used) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-						    "%s uses %s, too: nothing is removed", name,
+						    "%s also uses %s, so nothing was removed", name,
 						    used);
 			ok = false;
 		} else if (ok && field_true(whole, "essence_left_out")) {
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "limit",
-				"%s has too many disks and snapshots to tell whether it uses these "
-				"files, too: nothing is removed. Remove snapshots of %s, or leave "
-				"--with-disks out", name, name);
+				"%s has too many disks and snapshots to check whether it also uses "
+				"these files, so nothing was removed. Remove snapshots of %s, or "
+				"omit --with-disks", name, name);
 			ok = false;
 		}
 		json_decref(whole);
@@ -278,7 +278,7 @@ static bool are_here(const struct removal *removal, struct ctl_error *ret_error)
 		if (access(place, W_OK) == 0)
 			continue;
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "%s: %s; remove it on a node that has the volume",
+					    "%s: %s; remove the VM on a node that has the volume",
 					    place, strerror(errno));
 		return false;
 	}
@@ -329,7 +329,7 @@ static int remove_files(struct ctl *ctl, const struct removal *removal)
 			rmdir(place);
 	}
 	for (size_t i = 0; i < removal->others.count; i++)
-		ctl_say("%s stays: it lies in no directory of %s on a volume",
+		ctl_say("%s is kept: it is not in a directory that belongs to %s on a volume",
 			removal->others.items[i], removal->name);
 	return exit;
 }
@@ -338,7 +338,7 @@ static int remove_vm(struct ctl *ctl, const struct cli_call *call, bool with_dis
 {
 	struct change change = { .name = cli_word(call, 0),
 				 .done = with_disks ? "%s is removed"
-						    : "%s is removed; its disks stay" };
+						    : "%s is removed; its disks are kept" };
 
 	return change_command(ctl, "vm_remove",
 			      json_pack("{s:s,s:b,s:b}", "name", change.name, "force",
@@ -363,7 +363,7 @@ static char *disks_of(struct ctl *ctl, const char *name)
 				   field_text(disk, "source"));
 	if (json_array_size(json_object_get(vm, "snapshots")))
 		buf_append_str(&paths,
-			       ", and the images of its snapshots, on which they are built");
+			       ", and the snapshot images that they are based on");
 	json_decref(vm);
 	return buf_steal_str(&paths);
 }
@@ -389,8 +389,8 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 	if (cli_has(call, "force")) {
 		error = ctl_error_make(
 			EXIT_USAGE, "invalid",
-			"--force leaves it running, and --with-disks takes its disks "
-			"away: stop it first");
+			"--force leaves the VM running, while --with-disks deletes its disks: stop "
+			"the VM first");
 		return ctl_fail(ctl, &error);
 	}
 	if (!removal_collect(ctl, cli_word(call, 0), &removal, &error) ||

@@ -12,8 +12,8 @@ int cmd_vm_screen(struct ctl *ctl, const struct cli_call *call)
 
 	if (isatty(STDIN_FILENO) || isatty(STDOUT_FILENO)) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "a terminal cannot show a screen: use the web page, or a "
-				       "VNC viewer as clusterctl-vm(8) says");
+				       "a terminal cannot show the VM's screen: use the web page, "
+				       "or a VNC viewer as described in clusterctl-vm(8)");
 		return ctl_fail(ctl, &error);
 	}
 	fd = guest_stream_open(ctl, json_pack("{s:s,s:s}", "do", "screen", "name",

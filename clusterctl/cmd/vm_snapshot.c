@@ -57,17 +57,18 @@ static void warn_of_vss(const json_t *vm, json_t *verdict)
 		json_object_set_new(verdict, "warnings", json_array());
 	json_array_append_new(
 		json_object_get(verdict, "warnings"),
-		json_sprintf("SQL Server in %s takes a freeze for a full backup, and its later "
-			     "differential backups cannot be restored until it makes a full one of "
-			     "its own. To prevent that, use --no-freeze, or set the DWORD "
+		json_sprintf("SQL Server in %s treats a freeze as a full backup, so its later "
+			     "differential backups cannot be restored until it runs a full backup "
+			     "of its own. To prevent that, use --no-freeze, or set the DWORD "
 			     "VssOption to 5 in HKLM\\SYSTEM\\CurrentControlSet\\Services\\QEMU "
-			     "Guest Agent VSS Provider (guest agent of QEMU 8.0 or later); the "
+			     "Guest Agent VSS Provider (QEMU guest agent 8.0 or later); the "
 			     "cluster cannot see whether it is set", field_text(vm, "name")));
 }
 
 int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s is taken" };
+	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s was "
+		"created" };
 	bool memory = cli_has(call, "memory"), freeze = !cli_has(call, "no-freeze");
 	_cleanup_(json_decrefp) json_t *vm = NULL;
 	json_t *request, *verdict = NULL, *steps;
@@ -126,9 +127,10 @@ static bool merge_may_fit(const json_t *snapshot, struct ctl_error *ret_error)
 	if (merge_space_check(images, n, field_text(snapshot, "image"), &why) != -ENOSPC)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
-				    "snapshot %s is not removed, and stays as it was: %s. Or add "
-				    "--forget, which merges nothing, and then move the disk to "
-				    "another volume", field_text(snapshot, "name"), buf_str(&why));
+				    "snapshot %s was not removed and is unchanged: %s. "
+				    "Alternatively, add --forget, which merges nothing, and then "
+				    "move the disk to another volume",
+				    field_text(snapshot, "name"), buf_str(&why));
 	return false;
 }
 
@@ -136,7 +138,8 @@ int cmd_vm_snapshot_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	bool forget = cli_has(call, "forget"), is_plan = cli_has(call, "plan");
 	struct change change = { .name = cli_word(call, 0),
-				 .done = forget ? "the snapshot of %s is forgotten; its images stay"
+				 .done = forget ? "the snapshot of %s was removed from the "
+						  "records; its images are kept"
 						: "the snapshot of %s is removed" };
 	_cleanup_(json_decrefp) json_t *vm = NULL;
 	json_t *request, *verdict = NULL, *steps;
@@ -208,7 +211,7 @@ static void row_of_snapshot(struct table *table, const json_t *snapshot, void *c
 	table_cell(table, is_stalled ? field_text(snapshot, "text")
 			  : field_is(snapshot, "state", "ready") &&
 					  field_true(snapshot, "partly_merged")
-				  ? "partly merged, so it allows no revert"
+				  ? "partly merged, so the VM cannot be reverted to it"
 				  : "");
 }
 
@@ -218,7 +221,7 @@ int cmd_vm_snapshot_list(struct ctl *ctl, const struct cli_call *call)
 					       "HAS", "STATE",	  "DETAIL", NULL };
 	static const struct show_list list = {
 		.columns = columns, .right = 1 << 3, .row = row_of_snapshot, .undated = true,
-		.empty = "No snapshots; clusterctl vm snapshot add takes one.",
+		.empty = "No snapshots; create one with clusterctl vm snapshot add.",
 	};
 	json_t *vms = NULL, *rows, *vm, *snapshot;
 	struct ctl_error error = { 0 };
@@ -273,9 +276,9 @@ static struct ctl_error revert_refuse_definition(const json_t *snapshot, int err
 				      "%s: %s; run this%s on a node that has the images",
 				      path, strerror(error), ctl_as_root());
 	return ctl_error_make(EXIT_FAILED, "not-ready",
-			      "the snapshot %s needs the definition %s, which is %s: put the file "
-			      "back. Without it, qemu-img convert -U copies the snapshot's data "
-			      "from its images, such as %s",
+			      "snapshot %s needs the definition %s, which is %s: restore that "
+			      "file. Otherwise, use qemu-img convert -U to copy the snapshot's "
+			      "data from its images, such as %s",
 			      field_text(snapshot, "name"), path,
 			      is_damaged ? "damaged" : "missing", image);
 }
@@ -323,16 +326,17 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 	revert->has_memory = *field_text(revert->snapshot, "image") && !cli_has(call, "cold");
 	if (!revert->snapshot)
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "%s has no snapshot '%s': "
-					    "clusterctl vm snapshot list %s shows them",
+					    "%s has no snapshot '%s': clusterctl vm snapshot list "
+					    "%s shows its snapshots",
 					    vm, name, vm);
 	else if (!is_whole)
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s, or an older snapshot, "
 					    "is being taken or removed: see clusterctl vm snapshot "
 					    "list %s", name, vm);
 	else if (revert->runs && !cli_has(call, "stop"))
-		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s is not stopped: "
-					    "clusterctl vm stop %s first, or add --stop", vm, vm);
+		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+					    "%s is not stopped: run clusterctl vm stop %s first, "
+					    "or add --stop", vm, vm);
 	else
 		return revert_read_definition(revert, ret_error) &&
 		       revert_files_exist(revert->vm, revert->snapshot, revert->xml,
@@ -350,8 +354,8 @@ static json_t *revert_losses(const struct revert *revert)
 
 	json_array_append_new(
 		losses,
-		json_sprintf("%s gets its hardware of %s, and loses all that it has written "
-			     "since%s%s.",
+		json_sprintf("%s returns to its hardware configuration of %s, and loses everything "
+			     "that it has written since%s%s.",
 			     name, show_time(time, field_number(revert->snapshot, "at_ms")),
 			     revert->newer.len ? ", and every newer snapshot: " : "",
 			     buf_str(&revert->newer)));
@@ -363,17 +367,18 @@ static json_t *revert_losses(const struct revert *revert)
 			is_kept |= field_is(layer, "target", field_text(disk, "target"));
 		if (!is_kept)
 			json_array_append_new(
-				losses, json_sprintf("It loses its disk %s, which the snapshot "
-						     "lacks; the oldest image of that disk stays "
-						     "on the volume.",
+				losses, json_sprintf("The VM loses disk %s, which is not in the "
+						     "snapshot; the oldest image of that disk "
+						     "stays on the volume.",
 						     field_text(disk, "target")));
 	}
 	json_array_append_new(
 		losses,
-		json_sprintf("The guest may have an old %spassword in its Windows domain%s.",
-			     revert->has_memory ? "clock, and an old " : "",
+		json_sprintf("The guest's %smachine password in a Windows domain may be out of "
+			     "date%s.",
+			     revert->has_memory ? "clock and its " : "",
 			     revert->has_memory ? "; its guest agent, if any, sets the clock"
-						: "; a TPM does not go back"));
+						: "; the TPM state is not reverted"));
 	return losses;
 }
 
@@ -431,9 +436,10 @@ static int plan_revert(struct ctl *ctl, const struct cli_call *call, const struc
 	snapshot_steps_revert(steps, revert->vm, revert->snapshot);
 	json_array_append_new(steps,
 			      json_sprintf("%s would %s%s afterwards%s.", change->name,
-					   revert->runs ? "be switched off first, and " : "",
+					   revert->runs ? "be powered off first, and would " : "",
 					   revert->runs || revert->has_memory ? "run" : "be off",
-					   revert->has_memory ? ", from its memory of then" : ""));
+					   revert->has_memory ? ", resuming from the snapshot's "
+								"memory" : ""));
 	return conclude_plan(ctl, verdict, steps, change);
 }
 
@@ -448,8 +454,8 @@ int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 
 	if (!revert_find(ctl, call, &revert, &error))
 		return ctl_fail(ctl, &error);
-	change.done = revert.runs || revert.has_memory ? "%s is reverted, and runs"
-						       : "%s is reverted, and is off";
+	change.done = revert.runs || revert.has_memory ? "%s was reverted and is running"
+						       : "%s was reverted and is powered off";
 	if (cli_has(call, "plan"))
 		return plan_revert(ctl, call, &revert, &change);
 	if (!revert_check(ctl, call, &revert, &error))
@@ -467,7 +473,7 @@ int cmd_vm_snapshot_revert(struct ctl *ctl, const struct cli_call *call)
 	/* The record is reverted now; the operation has only the start left. */
 	exit = change_conclude(ctl, verdict, &change);
 	if (exit == EXIT_FAILED)
-		ctl_say("%s is reverted all the same: clusterctl vm show %s has its state",
+		ctl_say("%s was nevertheless reverted: run clusterctl vm show %s to see its state",
 			change.name, change.name);
 	return exit;
 }

@@ -47,7 +47,8 @@ int cmd_volume_list(struct ctl *ctl, const struct cli_call *call)
 			     .verb = "volumes",
 			     .columns = columns,
 			     .row = row_of_volume,
-			     .empty = "There are no volumes yet; clusterctl volume add adds one.",
+			     .empty = "There are no volumes yet; add one with clusterctl volume "
+				      "add.",
 		     });
 }
 
@@ -87,9 +88,9 @@ static bool may_be_there(struct ctl *ctl, const char *path, struct ctl_error *re
 		return true;
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "invalid",
-		is_missing ? "there is no directory %s on this node: a volume must be there on "
-			     "every node that runs VMs; mount it or make it first"
-			   : "%s is no directory, and a volume is one",
+		is_missing ? "directory %s does not exist on this node: a volume must exist on "
+			     "every node that runs VMs; mount or create it first"
+			   : "%s is not a directory, so it cannot be a volume",
 		path);
 	return false;
 }
@@ -133,11 +134,11 @@ static void warn_missing(const char *name, const char *path, const json_t *missi
 	_cleanup_(freep) char *nodes = show_texts(missing);
 
 	if (json_array_size(missing) && is_store)
-		ctl_say("Warning: %s is not there, or not writable, on %s: no backup is made there "
-			"until it is.", path, nodes);
+		ctl_say("Warning: %s is missing or not writable on %s: backups cannot run there "
+			"until this is fixed.", path, nodes);
 	else if (json_array_size(missing))
-		ctl_say("Warning: %s is not there, or not writable, on %s: VMs with a disk on %s "
-			"cannot run there until it is.",
+		ctl_say("Warning: %s is missing or not writable on %s: VMs with a disk on %s "
+			"cannot run there until this is fixed.",
 			path, nodes, name);
 }
 
@@ -147,7 +148,7 @@ static void mark_store(const char *path)
 	int r = backup_file_write(mark, "", 0);
 
 	if (r < 0)
-		ctl_say("Warning: %s cannot be made: %s. Backups need it unless %s is a mount "
+		ctl_say("Warning: cannot create %s: %s. Backups need it unless %s is a mount "
 			"point.", mark, strerror(-r), path);
 }
 
@@ -169,8 +170,9 @@ static void warn_of_link(struct ctl *ctl, const char *path)
 
 		if (!field_true(volume, "for_backups") && strncmp(real, target, n) == 0 &&
 		    (!real[n] || real[n] == '/'))
-			ctl_say("Warning: %s leads into volume %s, and backups there would be lost "
-				"with its VMs.", path, field_text(volume, "name"));
+			ctl_say("Warning: %s is inside volume %s, so if that volume fails, the "
+				"backups are lost along with its VMs.",
+				path, field_text(volume, "name"));
 	}
 }
 
@@ -221,7 +223,7 @@ static int volume_add_on_lun(struct ctl *ctl, const struct cli_call *call, const
 	for (size_t i = 0; i < ARRAY_SIZE(drivers); i++)
 		if (!driver || strcmp(driver, drivers[i]) == 0)
 			return volume_add_mounted(ctl, call, drivers[i], device);
-	spelling_explain("driver of a LUN", driver, drivers, ARRAY_SIZE(drivers), &why);
+	spelling_explain("the driver for a LUN", driver, drivers, ARRAY_SIZE(drivers), &why);
 	error = ctl_error_make(EXIT_USAGE, "invalid", "%s", buf_str(&why));
 	return ctl_fail(ctl, &error);
 }
@@ -248,21 +250,22 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error;
 
 	if (purpose && strcmp(purpose, "vms") != 0 && strcmp(purpose, "backups") != 0) {
-		error = ctl_error_make(EXIT_USAGE, "invalid", "--for is vms or backups, not '%s'",
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "--for must be vms or backups, not '%s'",
 				       purpose);
 		return ctl_fail(ctl, &error);
 	}
 	if (where && cli_has(call, "driver")) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--driver says what a LUN is to have on it, and goes with "
-				       "--device WWID");
+				       "--driver applies only to a LUN, and requires --device "
+				       "WWID");
 		return ctl_fail(ctl, &error);
 	}
 	if (cli_has(call, "existing") &&
 	    (cli_has(call, "format") || cli_has(call, "format-anyway"))) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--existing keeps what is on the volume, and --format makes "
-				       "an empty one: give one of them");
+				       "--existing keeps the data on the volume, while --format "
+				       "erases it: use only one of them");
 		return ctl_fail(ctl, &error);
 	}
 	/* A path alone is a directory, and a host with one an export, as mount(8) has them. */
@@ -273,9 +276,9 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 	if (!where && device)
 		return volume_add_on_lun(ctl, call, device);
 	error = ctl_error_make(EXIT_USAGE, "invalid",
-			       "say where it is: dir:/PATH, a directory that is the same on every "
-			       "node; nfs:SERVER:/EXPORT; or --device WWID, a LUN that all nodes "
-			       "reach");
+			       "specify the volume's location: dir:/PATH for a directory shared by "
+			       "all nodes, nfs:SERVER:/EXPORT, or --device WWID for a LUN that all "
+			       "nodes can reach");
 	return ctl_fail(ctl, &error);
 }
 
@@ -292,17 +295,17 @@ static bool is_for_good(const json_t *volume)
 /* A removed volume's LUN is no longer kept from --format-anyway, so users must confirm. */
 static bool confirm_volume_loss(const char *name)
 {
-	ctl_say("What is on %s stays on its LUN, but the cluster no longer protects it; clusterctl "
-		"volume add --existing opens it again. To have it away for a while, clusterctl "
-		"volume offline %s is enough.", name, name);
+	ctl_say("The data of %s stays on its LUN, but the cluster no longer protects it; you can "
+		"add it again with clusterctl volume add --existing. To take it out of service "
+		"temporarily, use clusterctl volume offline %s instead.", name, name);
 	return confirm_can_ask("--yes") &&
-	       confirm_ask("Write the name of the volume to remove it", name);
+	       confirm_ask("Type the name of the volume to remove it", name);
 }
 
 int cmd_volume_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 0),
-				 .done = "%s is removed; its files stay" };
+				 .done = "%s is removed; its files are kept" };
 	struct ctl_error error = { 0 };
 
 	if (!cli_has(call, "yes")) {

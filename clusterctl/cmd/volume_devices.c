@@ -166,8 +166,8 @@ static int devices_print(struct ctl *ctl, struct devices *devices)
 		.right = 1 << 1,
 		.row = row_of_device,
 		.context = devices,
-		.empty = "The nodes see no LUN that they share. One behind iSCSI is seen once they "
-			 "log in: clusterctl volume add NAME --device WWID --iscsi …",
+		.empty = "The nodes see no shared LUN. An iSCSI LUN appears only after they log "
+			 "in: clusterctl volume add NAME --device WWID --iscsi …",
 	};
 	_cleanup_(freep) char *silent = show_texts(devices->silent);
 	int exit = show_records(ctl, &list, devices->found);
@@ -177,12 +177,12 @@ static int devices_print(struct ctl *ctl, struct devices *devices)
 	if (*silent)
 		ctl_say("No answer from %s.", silent);
 	if (devices->own)
-		ctl_say("Disks that one node has for itself are left out: --all shows them.");
+		ctl_say("Disks that only one node sees are hidden: use --all to show them.");
 	json_array_foreach(devices->found, i, one) {
 		if (!device_is_empty(devices, one))
 			continue;
-		ctl_say("To make a volume of an empty one: clusterctl volume add NAME --device %s "
-			"--format", field_text(one, "wwid"));
+		ctl_say("To create a volume on an empty LUN: clusterctl volume add NAME --device "
+			"%s --format", field_text(one, "wwid"));
 		break;
 	}
 	return exit;

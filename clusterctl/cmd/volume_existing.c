@@ -27,7 +27,7 @@ bool volume_existing_is_added(struct ctl *ctl, const char *name, const char *dri
 		    (field_is(volume, "format", "no-format") &&
 		     field_is(volume, "want", "online")));
 	if (is)
-		ctl_say("%s is on record already, and keeps its settings.", name);
+		ctl_say("%s is already in the cluster's records, and keeps its settings.", name);
 	if (!volume)
 		ctl_error_free(&error);
 	json_decref(volume);
@@ -51,13 +51,13 @@ static json_t *volume_find_vms(struct ctl *ctl, const char *name, struct ctl_err
 	if (volume && !is_readable_here(volume))
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
 					    "volume %s is not online on this node: clusterctl "
-					    "volume show %s names the nodes that have it",
+					    "volume show %s lists the nodes where it is",
 					    name, name);
 	else if (volume && ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
 		r = found_vms_list(volume, vms, &found);
 	if (r < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "%s: %s; run this%s on a node that has it",
+					    "%s: %s; run this%s on a node that has the volume",
 					    field_text(volume, "target"), strerror(-r),
 					    ctl_as_root());
 	json_decref(vms);
@@ -80,10 +80,10 @@ static void print_found(const char *name, const json_t *found)
 	}
 	fflush(stdout);
 	if (json_array_size(found))
-		ctl_say("A volume keeps no definitions: give each VM its --memory, --cpus, --nic "
-			"and --os.");
+		ctl_say("VM definitions are not stored on a volume: specify --memory, --cpus, "
+			"--nic and --os for each VM.");
 	else
-		ctl_say("%s has no VM that the cluster lacks.", name);
+		ctl_say("%s holds no VMs that are missing from the cluster.", name);
 }
 
 int cmd_volume_vms(struct ctl *ctl, const struct cli_call *call)

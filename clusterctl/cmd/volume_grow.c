@@ -30,7 +30,7 @@ static char *name_waited_for(const json_t *volume)
 			continue;
 		more = mem_printf("%s%s%s: %s", text, *text ? "; " : "",
 				  field_text(member, "node_name"),
-				  *reason ? reason : "it has yet to say how large the LUN is");
+				  *reason ? reason : "it has not reported the size of the LUN yet");
 		free(text);
 		text = more;
 	}
@@ -41,7 +41,7 @@ static int say_not_yet(struct ctl *ctl, const char *name, const char *why)
 {
 	struct ctl_error error =
 		ctl_error_make(EXIT_UNKNOWN, "timeout",
-			       "%s has not grown yet%s%s; this goes on by itself: clusterctl "
+			       "%s has not grown yet%s%s; the cluster keeps trying: see clusterctl "
 			       "volume show %s",
 			       name, *why ? ": " : "", why, name);
 
@@ -90,15 +90,15 @@ static char *what_came_of_it(const json_t *before, const json_t *after)
 	text_format_mib(to, to_mib);
 	if (to_mib > from_mib)
 		return mem_printf("%%s has grown from %s to %s", from, to);
-	return mem_printf("%%s is as large as its LUN already: %s; make the LUN larger on the "
-			  "array first",
+	return mem_printf("%%s already fills its LUN (%s); enlarge the LUN on the array first",
 			  to);
 }
 
 int cmd_volume_grow(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 0),
-				 .done = "%s grows when all nodes see how large its LUN is" };
+				 .done = "%s will grow once all nodes see the new size of its "
+					 "LUN" };
 	struct ctl_error error = { 0 };
 	json_t *before = volume_named(ctl, change.name, &error), *after = NULL;
 	json_t *request, *verdict = NULL;

@@ -116,8 +116,8 @@ static int say_not_yet(struct ctl *ctl, const char *name, const char *state, con
 {
 	struct ctl_error error =
 		ctl_error_make(EXIT_UNKNOWN, "timeout",
-			       "%s is not %s yet%s%s; this goes on by itself: clusterctl volume "
-			       "show %s", name, state, *why ? ": " : "", why, name);
+			       "%s is not %s yet%s%s; the cluster keeps trying: see clusterctl "
+			       "volume show %s", name, state, *why ? ": " : "", why, name);
 
 	return ctl_fail(ctl, &error);
 }
@@ -138,8 +138,8 @@ static int say_refused(struct ctl *ctl, const char *name, const char *state, con
 {
 	struct ctl_error error = ctl_error_make(
 		EXIT_FAILED, "refused",
-		"%s is not %s: %s. Put that right, and it goes on by itself; or give "
-		"it up: clusterctl volume offline %s, then volume remove",
+		"%s is not %s: %s. Fix the problem, and the cluster continues automatically; to "
+		"abort, run clusterctl volume offline %s, then volume remove",
 		name, state, why, name);
 
 	return ctl_fail(ctl, &error);
@@ -150,7 +150,7 @@ static int say_not_opened(struct ctl *ctl, json_t *volume)
 	const char *name = field_text(volume, "name");
 	struct ctl_error error = ctl_error_make(
 		EXIT_FAILED, "refused",
-		"%s is not opened: %s. Put that right, and repeat the command; or give it up: "
+		"cannot open %s: %s. Fix the problem and repeat the command; to abort, run "
 		"clusterctl volume offline %s, then volume remove",
 		name, field_text(volume, "refusal"), name);
 
@@ -246,7 +246,7 @@ static int volume_await_state(struct ctl *ctl, const char *name, const char *sta
 int volume_finish_plan(struct ctl *ctl, json_t *verdict, const char *name)
 {
 	if (!ctl->json)
-		ctl_say("The cluster would accept this for %s; its storage was not looked at.",
+		ctl_say("The cluster would accept this for %s; its storage was not checked.",
 			name);
 	return change_finish(ctl, verdict, &(struct change){ .name = name, .done = "%s is fine" });
 }
@@ -301,14 +301,14 @@ static bool add_iscsi(const struct cli_call *call, json_t *volume, struct ctl_er
 	    (lun && text_parse_uint(lun, 0, 16383, &number) < 0)) {
 		json_decref(list);
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "a way by iSCSI is --iscsi IQN@ADDRESS:PORT[,…] and "
-					    "--lun NUMBER");
+					    "an iSCSI LUN requires --iscsi IQN@ADDRESS:PORT[,…] "
+					    "and --lun NUMBER");
 		return false;
 	}
 	if (!iscsi && (lun || user)) {
 		json_decref(list);
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--lun and --user go with --iscsi IQN@ADDRESS:PORT");
+					    "--lun and --user require --iscsi IQN@ADDRESS:PORT");
 		return false;
 	}
 	rest = portals = mem_strdup(at ? at + 1 : "");
@@ -374,7 +374,8 @@ static bool check_unused(struct ctl *ctl, const char *wwid, struct ctl_error *re
 			if (!ok || !wwid_same(field_text(lun, "wwid"), wwid) || !is_used(lun))
 				continue;
 			*ret_error = ctl_error_make(EXIT_FAILED, "busy",
-						    "%s is in use on %s: %s; end that first", wwid,
+						    "%s is in use on %s: %s; release it first",
+						    wwid,
 						    field_text(node, "node_name"),
 						    field_text(lun, "use"));
 			ok = false;
@@ -436,8 +437,8 @@ int cmd_volume_set(struct ctl *ctl, const struct cli_call *call)
 
 	if (!cli_word(call, 1) && !cli_has(call, "ask-secret") && !cli_has(call, "secret-stdin"))
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "say what is to change: KEY=VALUE, or --ask-secret for "
-				       "another password");
+				       "specify what to change: KEY=VALUE, or --ask-secret for a "
+				       "new password");
 	if (error.text || !secret_get(call, change.name, &secret, &error))
 		return ctl_fail(ctl, &error);
 	return change_and_wait(
@@ -450,7 +451,7 @@ int cmd_volume_online(struct ctl *ctl, const struct cli_call *call)
 {
 	if (cli_has(call, "take-over"))
 		return volume_set_and_wait(ctl, call, "take_over", "yes", "online",
-					   "%s is taken over, and online");
+					   "%s was taken over and is online");
 	return volume_set_and_wait(ctl, call, "want", "online", "online", "%s is online");
 }
 
@@ -462,11 +463,11 @@ int cmd_volume_offline(struct ctl *ctl, const struct cli_call *call)
 int cmd_volume_maintenance(struct ctl *ctl, const struct cli_call *call)
 {
 	return volume_set_and_wait(ctl, call, "want", "maintenance", "maintenance",
-				   "%s is in maintenance: its owner alone has the device");
+				   "%s is in maintenance: only its owner has access to the device");
 }
 
 int cmd_volume_move(struct ctl *ctl, const struct cli_call *call)
 {
 	return volume_set_and_wait(ctl, call, "owner", cli_word(call, 1), NULL,
-				   "%s goes to another owner");
+				   "%s is moving to another owner");
 }

@@ -30,15 +30,16 @@ static bool judge_trial(const json_t *volume, const char *portals, struct ctl_er
 	_cleanup_(freep) char *former = portals_text(volume, "former");
 
 	if (*why || strcmp(now, portals) != 0) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "refused", "%s has the portals %s: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "refused",
+					    "%s currently uses the portals %s: %s",
 					    name, now,
-					    *why ? why : "they were set again meanwhile");
+					    *why ? why : "they were changed again in the meantime");
 		return false;
 	}
 	if (*former && !field_is(volume, "state", "offline"))
-		ctl_say("Warning: nodes stay logged in by former portals (%s) until they boot, or "
-			"%s was offline. Keep these working while clusterctl volume show %s names "
-			"them.", former, name, name);
+		ctl_say("Warning: nodes stay logged in to the old portals (%s) until they reboot "
+			"or %s is taken offline. Keep those portals working as long as clusterctl "
+			"volume show %s lists them.", former, name, name);
 	return true;
 }
 
@@ -60,7 +61,8 @@ bool volume_portals_await(struct ctl *ctl, const char *name, const char *portals
 		clock_sleep(LOOK_PAUSE_MS);
 	}
 	*ret_error = ctl_error_make(EXIT_UNKNOWN, "timeout",
-				    "not all nodes have tried the portals of %s yet; this goes on "
-				    "by itself: clusterctl volume show %s", name, name);
+				    "not all nodes have tried the portals of %s yet; the cluster "
+				    "continues automatically: see clusterctl volume show %s",
+				    name, name);
 	return false;
 }

@@ -84,16 +84,16 @@ static void why_print_summary(const struct judged *judged, bool is_template)
 	const char *vm = judged->snapshot->vm_names[judged->vm];
 
 	if (!judged->on && is_template)
-		printf("%s is a template, and runs nowhere.\n", vm);
+		printf("%s is a template, so it never runs.\n", vm);
 	else if (!judged->on && judged->chosen)
-		printf("%s runs nowhere; it would start on %s.\n", vm, names[judged->chosen]);
+		printf("%s is not running; it would start on %s.\n", vm, names[judged->chosen]);
 	else if (!judged->on)
-		printf("%s runs nowhere, and no node can take it.\n", vm);
+		printf("%s is not running, and no node can run it.\n", vm);
 	else if (!judged->chosen || (judged->on & plan_bit(judged->chosen)))
-		printf("%s is on %s, and there is no better place now.\n", vm,
+		printf("%s is on %s, and there is currently no better node.\n", vm,
 		       names[plan_lowest(judged->on)]);
 	else
-		printf("%s is on %s. Were it to be placed now, it would be on %s.\n", vm,
+		printf("%s is on %s. If it were placed now, it would go to %s.\n", vm,
 		       names[plan_lowest(judged->on)], names[judged->chosen]);
 }
 
@@ -124,7 +124,7 @@ static json_t *why_notes(struct ctl *ctl, const struct judged *judged, const jso
 	vm_holds_explain(notes, vm, vms);
 	json_decref(vms);
 	if (judged->on && *field_text(vm, "not_live"))
-		json_array_append_new(notes, json_sprintf("It may not be moved live: %s",
+		json_array_append_new(notes, json_sprintf("Live migration may not be possible: %s",
 							  field_text(vm, "not_live")));
 	if (field_is(json_object_get(vm, "trouble"), "state", "hung") && *field_text(vm, "detail"))
 		json_array_append_new(notes, json_sprintf("%s: %s", field_text(vm, "name"),
@@ -190,13 +190,15 @@ static int why_print_node(const struct judged *judged, const struct explain_node
 	if (judged->on & plan_bit(node->node))
 		printf("%s is on %s\n", vm, name);
 	else if (is_unknown(judged, node))
-		printf("It is not known whether %s can go to %s, which %s\n", vm, name, why);
+		printf("It is not known whether %s can move to %s, which %s\n", vm, name, why);
 	else if (node->verdict < JUDGE_BREAKS_RULE)
 		printf("%s is not on %s: %s\n", vm, name, why);
 	else if (!judged->on)
-		printf("%s is off; nothing else keeps it from %s: %s\n", vm, name, why);
+		printf("%s is off; nothing else prevents it from running on %s: %s\n",
+		       vm, name, why);
 	else
-		printf("Nothing keeps %s from %s: %s\nclusterctl vm migrate %s %s moves it there\n",
+		printf("Nothing prevents %s from running on %s: %s\n"
+		       "To move it there, run clusterctl vm migrate %s %s\n",
 		       vm, name, why, vm, name);
 	return EXIT_OK;
 }

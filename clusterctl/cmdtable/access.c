@@ -5,18 +5,20 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "relay",
-		.options = { { "read-only", NULL, "act as a reader, whoever runs it" } },
+		.options = { { "read-only", NULL,
+			       "use the reader role, whichever user runs the command" } },
 		.run = cmd_relay,
 		.brief = "speak the control protocol on stdin and stdout",
-		.help = "Takes a request in JSON from each line of stdin, and writes the records "
-			"of the answers as lines to stdout. Programs run it over SSH.",
+		.help = "Reads one JSON request per line from stdin, and writes the replies to "
+			"stdout, one record per line. Programs run this command over SSH.",
 		.example = "  clusterctl relay --read-only",
 	},
 	{
 		.words = "key list",
 		.run = cmd_key_list,
-		.brief = "list the keys for HTTPS",
-		.help = "Lists the keys with which programs use clusterd-gate, without secrets.",
+		.brief = "list the keys for the HTTPS API",
+		.help = "Lists the keys that programs use to access clusterd-gate. Secrets are not "
+			"shown.",
 		.example = "  clusterctl key list",
 	},
 	{
@@ -24,14 +26,16 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_TEXT, CLI_ONE } },
 		.options = {
 			{ "role", "reader|operator|administrator",
-			  "what it allows (default reader)" },
-			{ "for", "TIME", "when it ends (default 90d)", CLI_TIME },
-			{ "from", "NETWORK", "take it only from there", .repeats = true },
+			  "what the key is allowed to do (default reader)" },
+			{ "for", "TIME", "how long the key is valid (default 90d)", CLI_TIME },
+			{ "from", "NETWORK",
+			  "accept the key only from this network", .repeats = true },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_key_add,
-		.brief = "make a key for HTTPS",
-		.help = "Makes a key that works on all nodes, and prints its secret, once.",
+		.brief = "create a key for the HTTPS API",
+		.help = "Creates a key that works on all nodes, and prints its secret. The secret "
+			"is shown only once.",
 		.example = "  clusterctl key add ci --role operator --for 30d --from 10.0.0.0/8",
 	},
 	{
@@ -39,8 +43,9 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_TEXT, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_key_remove,
-		.brief = "end a key at once",
-		.help = "Ends a key on all nodes, and the streams that are open with it.",
+		.brief = "revoke a key immediately",
+		.help = "Revokes a key on all nodes, and closes the streams that were opened with "
+			"it.",
 		.example = "  clusterctl key remove ci",
 	},
 	{
@@ -57,7 +62,7 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_TEXT, CLI_ONE }, { "DISK", CLI_TEXT, CLI_ONE } },
 		.flags = CLI_HIDDEN | CLI_RAW,
 		.run = cmd_disk_new,
-		.brief = "make an empty image",
+		.brief = "create an empty image",
 		.help = "A relay runs it for the verb disk-new.",
 	},
 	{
@@ -72,7 +77,7 @@ static const struct cli_command commands[] = {
 const struct cli_page page_access = {
 	.name = "access",
 	.title = "Programs",
-	.brief = "roles, and how programs use a cluster",
+	.brief = "roles, and how programs access a cluster",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

@@ -15,9 +15,10 @@ static const struct cli_option globals[] = {
 };
 
 static const struct cli_option changing[] = {
-	{ "wait", NULL, "wait until it is done (the default)" },
+	{ "wait", NULL, "wait until the change is complete (the default)" },
 	{ "no-wait", NULL, "return as soon as the cluster has accepted the change" },
-	{ "timeout", "TIME", "stop waiting after a time like 60s, with exit 6", CLI_TIME },
+	{ "timeout", "TIME",
+	  "stop waiting after this time, like 60s, and exit with status 6", CLI_TIME },
 	{ 0 },
 };
 
@@ -27,7 +28,7 @@ static const struct cli_command commands[] = {
 		.words = "help",
 		.args = { { "COMMAND", CLI_TEXT, CLI_SOME } },
 		.run = cmd_help,
-		.brief = "show how a command, or a group of them, is used",
+		.brief = "show help for a command or a group of commands",
 		.help = "The same as COMMAND --help.",
 		.example = "  clusterctl help vm migrate",
 	},
@@ -36,8 +37,8 @@ static const struct cli_command commands[] = {
 		.args = { { "WORD", CLI_TEXT, CLI_SOME } },
 		.flags = CLI_HIDDEN | CLI_RAW,
 		.run = cmd_complete,
-		.brief = "candidates for the shell's completion",
-		.help = "Writes what may stand in place of the last WORD, one candidate a line.",
+		.brief = "list candidates for shell completion",
+		.help = "Prints the possible completions of the last WORD, one per line.",
 	},
 };
 
@@ -56,7 +57,7 @@ static const struct cli_page *const pages[] = {
 
 const struct cli ctl_cli = {
 	.program = "clusterctl",
-	.brief = "Manages a cluster of KVM hosts through the clusterd of this node.",
+	.brief = "Manages a cluster of KVM hosts through clusterd on this node.",
 	.pages = pages,
 	.pages_n = ARRAY_SIZE(pages),
 	.globals = globals,

@@ -7,9 +7,9 @@ static const struct cli_command commands[] = {
 		.words = "cpu list",
 		.role = ROLE_READER,
 		.run = cmd_cpu_list,
-		.brief = "list where each VM can move to, by its CPU",
-		.help = "Lists the CPU of each VM, the nodes to which it could move now, and why "
-			"not to the others.",
+		.brief = "list the nodes that are CPU-compatible with each VM",
+		.help = "Lists each VM's CPU, the nodes that it could move to now, and why it "
+			"cannot move to the others.",
 		.example = "  clusterctl cpu list",
 	},
 	{
@@ -18,8 +18,8 @@ static const struct cli_command commands[] = {
 		.args = { { "VM", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_ONE } },
 		.run = cmd_cpu_check,
 		.brief = "check whether a VM could move to a node now",
-		.help = "Says whether a VM could move to a node now, and all that prevents it. The "
-			"exit is 0 if it could, else 1.",
+		.help = "Reports whether a VM could move to a node now, and lists everything that "
+			"prevents it. The exit status is 0 if it could, otherwise 1.",
 		.example = "  clusterctl cpu check web1 n2",
 	},
 	{
@@ -27,9 +27,10 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.run = cmd_cpu_baseline,
 		.brief = "show the CPU that VMs get by default",
-		.help = "Shows for each node its own CPU, and the one that VMs with cpu=cluster "
-			"get there: what all nodes of that vendor have, also those that are away. "
-			"LEFT OUT is what the node has beyond that.",
+		.help = "Shows each node's own CPU, and the CPU that VMs with cpu=cluster get on "
+			"it. These VMs get the features common to all nodes with the same CPU "
+			"vendor, including nodes that are down. LEFT OUT lists the node's other "
+			"features.",
 		.example = "  clusterctl cpu baseline",
 	},
 	{
@@ -38,8 +39,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NODE", CLI_NODE, CLI_ONE } },
 		.run = cmd_cpu_show,
 		.brief = "show all CPU features and models of a node",
-		.help = "Shows what VMs can get on a node: CPU features, models for cpu=MODEL, and "
-			"machine types.",
+		.help = "Shows what a node can offer to VMs: CPU features, models for cpu=MODEL, "
+			"and machine types.",
 		.example = "  clusterctl cpu show n1",
 	},
 };
@@ -47,7 +48,7 @@ static const struct cli_command commands[] = {
 const struct cli_page page_cpu = {
 	.name = "cpu",
 	.title = "Processors",
-	.brief = "see between which nodes VMs can move",
+	.brief = "check which nodes VMs can move between",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

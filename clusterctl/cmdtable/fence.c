@@ -4,7 +4,8 @@
 
 #define NO_TEST                                                                                    \
 	{                                                                                          \
-		"no-test", NULL, "do not test it now; it protects nothing until a test"            \
+		"no-test", NULL, \
+			"skip the test; the device protects nothing until it has passed one" \
 	}
 
 static const struct cli_command commands[] = {
@@ -23,8 +24,9 @@ static const struct cli_command commands[] = {
 			  { "AGENT", CLI_TEXT, CLI_ONE },
 			  { "KEY=VALUE", CLI_KEYS, CLI_SOME } },
 		.options = {
-			{ "node", "NODE[=PLUG]", "node that it fences, and its plug if it has "
-						 "several", CLI_NODE, .repeats = true },
+			{ "node", "NODE[=PLUG]",
+			  "node that the device fences, and its plug if the device has several",
+			  CLI_NODE, .repeats = true },
 			ASK_PASSWORD,
 			READ_SECRETS,
 			NO_TEST,
@@ -32,10 +34,11 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_add,
 		.brief = "add a device that can cut a node's power",
-		.help = "Adds a fence device, such as the BMC of a server, and tests it. AGENT is "
-			"a ClusterLabs fence agent, KEY=VALUE its parameters. A device whose test "
-			"fails is recorded, but protects nothing, and the exit is 1. Passwords are "
-			"refused on the command line, where every user could read them.",
+		.help = "Adds a fence device, such as a server's BMC, and tests it. AGENT is a "
+			"ClusterLabs fence agent, and the KEY=VALUE pairs are its parameters. If "
+			"the test fails, the device is added but protects nothing, and the exit "
+			"status is 1. Passwords are refused on the command line, where every user "
+			"could read them.",
 		.example = "  clusterctl fence add bmc-n1 fence_ipmilan ip=192.0.2.11 "
 			   "username=admin "
 			   "lanplus=1 \\\n      --node n1 --ask-secret\n"
@@ -47,15 +50,15 @@ static const struct cli_command commands[] = {
 		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_FENCE, CLI_ONE }, { "NODE", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
-			{ "seen", NULL, "you have checked that it switches the machine that "
-					"replaced the node" },
+			{ "seen", NULL,
+			  "confirm that the device controls the machine that replaced the node" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_test,
-		.brief = "ask a fence device for the power of a node",
-		.help = "Asks a fence device whether a node has power, by default its first node. "
-			"That switches nothing, and shows that address, password and plug are "
-			"right.",
+		.brief = "query a node's power state through a fence device",
+		.help = "Asks a fence device for the power state of a node, by default the "
+			"device's first node. This shows that the address, password and plug are "
+			"correct. Nothing is powered off or on.",
 		.example = "  clusterctl fence test bmc-n1",
 	},
 	{
@@ -83,40 +86,42 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_remove,
 		.brief = "remove a fence device",
-		.help = "Removes a fence device. VMs on a node that nothing else fences are then "
-			"no longer protected.",
+		.help = "Removes a fence device. If a node cannot be fenced in any other way, its "
+			"VMs are no longer protected.",
 		.example = "  clusterctl fence remove bmc-n1",
 	},
 	{
 		.words = "disarm",
 		.options = {
-			{ "for", "TIME", "how long, like 30m; at most 24h", CLI_TIME,
+			{ "for", "TIME",
+			  "how long to suspend fencing, like 30m; at most 24h", CLI_TIME,
 			  .needed = true },
-			{ "reason", "TEXT", "reason that status shows to others" },
+			{ "reason", "TEXT", "reason to show in clusterctl status" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_disarm,
 		.brief = "suspend fencing, for work on switches or power",
-		.help = "Suspends all fencing for some time. Lost nodes keep their power and their "
-			"storage, and their VMs are not started elsewhere. Fencing resumes by "
-			"itself when the time is over.",
+		.help = "Suspends all fencing for a limited time. Lost nodes keep their power and "
+			"their storage access, and their VMs are not started elsewhere. Fencing "
+			"resumes automatically when the time is up.",
 		.example = "  clusterctl disarm --for 30m --reason 'new switch'",
 	},
 	{
 		.words = "arm",
 		.flags = CLI_CHANGES,
 		.run = cmd_arm,
-		.brief = "resume fencing before disarm is over",
-		.help = "Ends disarm early. Nodes that are lost at this moment are fenced.",
+		.brief = "resume fencing before disarm expires",
+		.help = "Resumes fencing before the time set with disarm is up. Nodes that are "
+			"lost at that moment are fenced.",
 		.example = "  clusterctl arm",
 	},
 	{
 		.words = "incident list",
 		.role = ROLE_READER,
 		.run = cmd_incident_list,
-		.brief = "list failures of nodes, and how they ended",
-		.help = "Lists the last incidents, open ones first. RECOVERY is the time until the "
-			"last VM of the node ran again.",
+		.brief = "list node failures and their outcome",
+		.help = "Lists recent incidents, open ones first. RECOVERY is the time until the "
+			"last of the node's VMs was running again.",
 		.example = "  clusterctl incident list",
 	},
 	{
@@ -125,8 +130,9 @@ static const struct cli_command commands[] = {
 		.args = { { "ID", CLI_INCIDENT, CLI_OPTIONAL } },
 		.run = cmd_incident_show,
 		.brief = "show what was done about a failed node",
-		.help = "Shows an incident, by default the last one: how the cluster tried to "
-			"prove the node off, how it ended, and where and when each VM ran again.",
+		.help = "Shows an incident, by default the latest: how the cluster tried to prove "
+			"that the node was off, the outcome, and where and when each VM was "
+			"restarted.",
 		.example = "  clusterctl incident show 3",
 	},
 	{
@@ -135,8 +141,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_incident_approve,
 		.brief = "fence a lost node although a safety limit blocks it",
-		.help = "If half of the cluster is lost at once, or many nodes were fenced lately, "
-			"the cluster powers no more nodes off. This allows it for one node.",
+		.help = "If half of the cluster is lost at once, or many nodes were fenced "
+			"recently, the cluster stops powering nodes off. This command overrides "
+			"that limit for one node.",
 		.example = "  clusterctl incident approve 3",
 	},
 	{
@@ -145,8 +152,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_incident_deny,
 		.brief = "never power off this lost node",
-		.help = "Keeps the cluster from powering off a lost node. Its VMs wait until it is "
-			"back, or off.",
+		.help = "Prevents the cluster from powering off a lost node. The node's VMs wait "
+			"until it is back or known to be off.",
 		.example = "  clusterctl incident deny 3",
 	},
 };

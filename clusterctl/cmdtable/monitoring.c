@@ -7,11 +7,11 @@
 static const char *const channel_kinds[] = { "mail", "webhook", "program", "heartbeat", NULL };
 
 static const struct cli_key channel_keys[] = {
-	{ "to", "ADDRESS,...", "mail: who gets it" },
-	{ "from", "ADDRESS", "mail: its sender" },
-	{ "url", "URL", "webhook, heartbeat: where it goes" },
-	{ "format", "json|text|slack|alertmanager", "webhook: its form; text is for ntfy" },
-	{ "ca", "PATH", "webhook, heartbeat: certificates to trust, on each node" },
+	{ "to", "ADDRESS,...", "mail: recipients" },
+	{ "from", "ADDRESS", "mail: sender address" },
+	{ "url", "URL", "webhook, heartbeat: URL to call" },
+	{ "format", "json|text|slack|alertmanager", "webhook: message format; use text for ntfy" },
+	{ "ca", "PATH", "webhook, heartbeat: file of trusted certificates, on each node" },
 	{ "name", "PROGRAM", "program: a file in notify.d, on each node" },
 	{ NULL },
 };
@@ -21,9 +21,9 @@ static const struct cli_command commands[] = {
 		.words = "notify list",
 		.role = ROLE_READER,
 		.run = cmd_notify_list,
-		.brief = "list the channels by which people are told",
-		.help = "Lists the channels, how many messages wait for each, and why it does not "
-			"deliver. Secrets are never shown.",
+		.brief = "list the notification channels",
+		.help = "Lists the notification channels, the number of messages queued for each, "
+			"and any delivery errors. Secrets are never shown.",
 		.example = "  clusterctl notify list",
 	},
 	{
@@ -35,10 +35,11 @@ static const struct cli_command commands[] = {
 		.keys = channel_keys,
 		.flags = CLI_CHANGES,
 		.run = cmd_notify_add,
-		.brief = "be told of problems and failovers",
-		.help = "Adds a channel. A mail, webhook or program tells of problems and "
-			"failovers. A heartbeat calls a URL every minute while there is a quorum. "
-			"Secrets are the lines url=URL, token=TOKEN and user=NAME:PASSWORD.",
+		.brief = "add a notification channel for problems and failovers",
+		.help = "Adds a notification channel. A mail, webhook or program channel reports "
+			"problems and failovers. A heartbeat channel calls a URL every minute "
+			"while the cluster has quorum. Pass secrets as lines of the form url=URL, "
+			"token=TOKEN and user=NAME:PASSWORD.",
 		.example = "  clusterctl notify add ops mail to=ops@example.org\n"
 			   "  clusterctl notify add chat webhook format=slack --secret-stdin",
 	},
@@ -48,8 +49,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_notify_test,
 		.brief = "send a test message from each node",
-		.help = "Sends a message from each node that takes part, because each may become "
-			"the leader. If one cannot, it says why, and the exit is 1.",
+		.help = "Sends a test message from every member node, because any of them may "
+			"become the leader. If a node cannot send it, the reason is shown and the "
+			"exit status is 1.",
 		.example = "  clusterctl notify test ops",
 	},
 	{
@@ -60,8 +62,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_notify_set,
 		.brief = "change a channel",
-		.help = "Changes keys of a channel; KEY= removes one. New secrets replace all old "
-			"ones. Messages that wait go the new way.",
+		.help = "Changes a channel's keys; KEY= removes one. New secrets replace all old "
+			"ones. Queued messages are sent with the new settings.",
 		.example = "  clusterctl notify set ops to=ops@example.org,night@example.org",
 	},
 	{
@@ -71,7 +73,7 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_notify_remove,
 		.brief = "remove a channel",
-		.help = "Removes a channel, and drops the messages that wait for it.",
+		.help = "Removes a channel, and discards its queued messages.",
 		.example = "  clusterctl notify remove ops",
 	},
 	{
@@ -79,12 +81,13 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.options = {
 			{ "output", "FILE", "replace this file, for node_exporter", CLI_FILE },
-			{ "every", "TIME", "with --output: do so again and again", CLI_TIME },
+			{ "every", "TIME",
+			  "with --output: rewrite the file at this interval", CLI_TIME },
 		},
 		.run = cmd_metrics,
 		.brief = "print this node's metrics for Prometheus",
-		.help = "Prints metrics of this node and its VMs, on the leader also those of the "
-			"cluster. Collect them from all nodes.",
+		.help = "Prints the metrics of this node and its VMs. On the leader it also prints "
+			"the cluster's metrics. Collect them from all nodes.",
 		.example = "  clusterctl metrics",
 	},
 };
@@ -92,7 +95,7 @@ static const struct cli_command commands[] = {
 const struct cli_page page_monitoring = {
 	.name = "monitoring",
 	.title = "Monitoring",
-	.brief = "be told of problems, and collect metrics",
+	.brief = "get notified of problems, and collect metrics",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

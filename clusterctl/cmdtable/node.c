@@ -3,14 +3,17 @@
 #include "clusterctl/cmdtable/pages.h"
 
 static const struct cli_key node_keys[] = {
-	{ "placement", "yes|no", "whether it takes VMs; those that it has stay" },
-	{ "failure_domain", "NAME", "what it shares a risk with, like rack1", .old = "domain" },
-	{ "witness", "yes|no", "whether it never runs VMs, and may vote" },
-	{ "vote", "yes|no", "whether it may vote" },
-	{ "address", "ADDRESS", "where other nodes send VMs to", CLI_ADDRESS },
-	{ "link", "ADDRESS[,ADDRESS]", "its one or two IP addresses for Corosync", CLI_ADDRESS },
-	{ "gone", "yes|no", "whether it is gone for good, and another machine replaces it" },
-	{ "web", "URL", "where browsers reach its Cockpit, if not by its name" },
+	{ "placement", "yes|no", "whether the node accepts new VMs; its current VMs stay" },
+	{ "failure_domain", "NAME",
+	  "group of nodes that can fail together, like rack1", .old = "domain" },
+	{ "witness", "yes|no", "whether the node is a witness, which may vote but never runs VMs" },
+	{ "vote", "yes|no", "whether the node may vote" },
+	{ "address", "ADDRESS", "address to which other nodes migrate VMs", CLI_ADDRESS },
+	{ "link", "ADDRESS[,ADDRESS]",
+	  "the node's one or two IP addresses for Corosync", CLI_ADDRESS },
+	{ "gone", "yes|no",
+	  "whether the node is permanently gone and another machine replaces it" },
+	{ "web", "URL", "URL of the node's Cockpit, if browsers cannot reach it by the node name" },
 	{ 0 },
 };
 
@@ -20,9 +23,9 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.run = cmd_node_list,
 		.brief = "list all nodes",
-		.help = "Lists the nodes with their state, what their VMs use, and the fence "
-			"device that can prove them off. For the states see STATES in "
-			"clusterctl(8).",
+		.help = "Lists the nodes with their state, the resources that their VMs use, and "
+			"the fence device that can prove they are off. For the states, see STATES "
+			"in clusterctl(8).",
 		.example = "  clusterctl node list",
 	},
 	{
@@ -30,9 +33,9 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.args = { { "NAME", CLI_NODE, CLI_ONE } },
 		.run = cmd_node_show,
-		.brief = "show a node and what it offers",
+		.brief = "show a node and its resources",
 		.help = "Shows what the cluster knows about a node, and what the node reports "
-			"about itself: processors, memory, load, versions, bridges, networks and "
+			"about itself: CPUs, memory, load, versions, bridges, networks and "
 			"volumes.",
 		.example = "  clusterctl node show n1",
 	},
@@ -42,20 +45,21 @@ static const struct cli_command commands[] = {
 		.plan_role = ROLE_READER,
 		.args = { { "NAME", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
-			{ "shutdown", NULL, "the node is about to be switched off: shut down VMs "
-					    "that cannot move" },
-			{ "deadline", "TIME", "move everything within this time, with longer "
-					      "pauses if need be", CLI_TIME },
-			{ "plan", NULL, "only say where each VM would go, and how long that "
-					"takes" },
+			{ "shutdown", NULL,
+			  "the node is about to be powered off: shut down VMs that cannot move" },
+			{ "deadline", "TIME",
+			  "move all VMs within this time, pausing guests for longer if necessary",
+			  CLI_TIME },
+			{ "plan", NULL,
+			  "only show where each VM would go, and how long that would take" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_node_drain,
 		.brief = "move all VMs off a node, for maintenance",
-		.help = "Moves all VMs of a node to other nodes while they run. The node takes no "
-			"VMs until node resume. VMs that cannot move are named first and stay, and "
-			"the exit is 1. Interrupting the command does not stop the drain; node "
-			"resume does.",
+		.help = "Moves all VMs from a node to other nodes while they keep running. The "
+			"node accepts no VMs until you run node resume. VMs that cannot move are "
+			"listed first and stay on the node; the exit status is then 1. "
+			"Interrupting the command does not stop the drain; node resume does.",
 		.example = "  clusterctl node drain n2 --deadline 30m\n"
 			   "  clusterctl node resume n2 --failback",
 	},
@@ -69,8 +73,8 @@ static const struct cli_command commands[] = {
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_node_resume,
-		.brief = "let a node take VMs again",
-		.help = "Ends a drain, placement=no or the quarantine of a node.",
+		.brief = "let a node accept VMs again",
+		.help = "Ends a node's drain or quarantine, and clears placement=no.",
 		.example = "  clusterctl node resume n2 --failback",
 	},
 	{
@@ -93,10 +97,10 @@ static const struct cli_command commands[] = {
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_node_confirm_dead,
-		.brief = "confirm that a lost node has no power",
-		.help = "Takes your word that a lost node is off, where no fence device can tell. "
-			"Its VMs then start on other nodes. Look at the machine first: if it still "
-			"runs, its VMs run twice and destroy their disks.",
+		.brief = "confirm that a lost node is powered off",
+		.help = "Confirms that a lost node is powered off when no fence device can verify "
+			"it. Its VMs then start on other nodes. Check the machine first: if it is "
+			"still running, its VMs will run twice and destroy their disks.",
 		.example = "  clusterctl node confirm-dead n3\n"
 			   "  clusterctl node confirm-dead n3 --yes n3-is-off",
 	},
@@ -107,9 +111,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_node_remove,
 		.brief = "remove a node from the cluster",
-		.help = "Removes a node for good. Drain it first, and remove its fence device. To "
-			"put another machine in the place of a broken one, use join --replace. A "
-			"node that only got a new disk comes back by itself.",
+		.help = "Removes a node permanently. Drain it first, and remove its fence device. "
+			"To replace a broken machine with another, use join --replace. A node that "
+			"only had its disk replaced rejoins automatically.",
 		.example = "  clusterctl node drain n2\n"
 			   "  clusterctl node remove n2",
 	},
@@ -117,25 +121,27 @@ static const struct cli_command commands[] = {
 		.words = "node add",
 		.args = { { "NAME", CLI_TEXT, CLI_ONE } },
 		.options = {
-			{ "address", "ADDRESS", "where other nodes send VMs to", CLI_ADDRESS,
+			{ "address", "ADDRESS",
+			  "address to which other nodes migrate VMs", CLI_ADDRESS,
 			  .needed = true },
-			{ "link", "ADDRESS", "IP address for Corosync, twice for two networks "
-					     "(default: --address)", CLI_ADDRESS, .repeats = true },
-			{ "replace", "NODE", "take the place of this node, which is gone for "
-					     "good" },
-			{ "failure-domain", "NAME", "what it shares a risk with, like rack1",
+			{ "link", "ADDRESS",
+			  "IP address for Corosync; give it twice for two networks (default: "
+			  "--address)", CLI_ADDRESS, .repeats = true },
+			{ "replace", "NODE", "replace this node, which is permanently gone" },
+			{ "failure-domain", "NAME",
+			  "group of nodes that can fail together, like rack1",
 			  .old = "domain" },
-			{ "witness", NULL, "it never runs VMs, and may vote" },
-			{ "learner", NULL, "it never votes" },
-			{ "id", "ID", "its nodeid in corosync.conf, 1 to 64 (default: a free "
-				      "one)" },
+			{ "witness", NULL, "the node may vote but never runs VMs" },
+			{ "learner", NULL, "the node never votes" },
+			{ "id", "ID", "nodeid in corosync.conf, 1 to 64 (default: an unused one)" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_node_add,
-		.brief = "add a node by hand, where join does not fit",
-		.help = "Makes a node known to the cluster. This is for clusters that were set up "
-			"by hand; clusterctl token and join do it all. You copy the keys and start "
-			"Corosync and clusterd on the new node yourself.",
+		.brief = "add a node manually, when join cannot be used",
+		.help = "Registers a node with a cluster that was set up manually. You must copy "
+			"the keys and start Corosync and clusterd on the new node yourself. In "
+			"other clusters, use clusterctl token and join, which do all of this for "
+			"you.",
 		.example = "  clusterctl node add n4 --address 10.0.0.4 --failure-domain rack2",
 	},
 };

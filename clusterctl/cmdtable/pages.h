@@ -18,14 +18,14 @@ extern const struct cli_page page_peer, page_replica, page_access, page_maintain
 #define CLOUD_INIT                                                                                 \
 	{                                                                                          \
 		"cloud-init", "KEY=VALUE,...",                                                     \
-			"set the guest up: user, ssh-key, hostname, ip, gateway, dns, search, or " \
-			"the files user-data and network-config",                                  \
+			"configure the guest: user, ssh-key, hostname, ip, gateway, dns, search, " \
+			"or the files user-data and network-config", \
 			CLI_TEXT, .repeats = true                                                  \
 	}
 
 #define ONLY_PLAN                                                                                  \
 	{                                                                                          \
-		"plan", NULL, "change nothing, show what would happen"                             \
+		"plan", NULL, "only show what would happen" \
 	}
 
 #define NO_QUESTION                                                                                \
@@ -40,7 +40,7 @@ extern const struct cli_page page_peer, page_replica, page_access, page_maintain
 
 #define READ_SECRETS                                                                               \
 	{                                                                                          \
-		"secret-stdin", NULL, "read secrets from stdin, as lines KEY=VALUE"                \
+		"secret-stdin", NULL, "read secrets from stdin, as KEY=VALUE lines" \
 	}
 
 #endif

@@ -10,9 +10,9 @@ static const struct cli_command commands[] = {
 						    "the addresses of the nodes)", CLI_ADDRESS },
 		},
 		.run = cmd_peer_token,
-		.brief = "print the command that adds this cluster elsewhere",
-		.help = "Prints a line clusterctl peer add, to be typed at the other site. Both "
-			"sites do so. The token names this cluster's key, and is no secret.",
+		.brief = "print the command that adds this cluster as a peer",
+		.help = "Prints a clusterctl peer add command to run at the other site. Do this at "
+			"both sites. The token identifies this cluster's key and is not secret.",
 		.example = "  clusterctl peer token\n"
 			   "  clusterctl peer token --address 192.0.2.11,192.0.2.12",
 	},
@@ -20,19 +20,20 @@ static const struct cli_command commands[] = {
 		.words = "peer add",
 		.args = { { "NAME", CLI_PEER, CLI_ONE }, { "ADDRESSES", CLI_ADDRESS, CLI_ONE } },
 		.options = {
-			{ "token", "TOKEN", "as the other site has printed it", .needed = true },
-			{ "store", "VOLUME", "the store that takes its points (default: the first "
-					     "one)", CLI_VOLUME },
-			{ "room", "SIZE|all", "the space that its points may take there (default: "
-					      "all)", CLI_SIZE },
+			{ "token", "TOKEN", "the token printed by the other site", .needed = true },
+			{ "store", "VOLUME",
+			  "backup store for the peer's restore points (default: the first one)",
+			  CLI_VOLUME },
+			{ "room", "SIZE|all",
+			  "space that the peer's restore points may use (default: all)", CLI_SIZE },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_peer_add,
-		.brief = "make another cluster or a vault known, or change it",
-		.help = "Adds a peer, or changes the one of that name, and says whether it "
-			"answers. ADDRESSES have commas in between. Another cluster can send VMs "
-			"here from then on, and have them started.",
+		.brief = "add or change a peer: another cluster or a vault",
+		.help = "Adds a peer, or changes the existing peer with that name, and reports "
+			"whether it answers. ADDRESSES is a comma-separated list. Once added, "
+			"another cluster can send VMs to this cluster and have them started here.",
 		.example = "  clusterctl peer add berlin 192.0.2.51,192.0.2.52 --token TOKEN",
 	},
 	{
@@ -49,9 +50,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_peer_remove,
-		.brief = "forget a peer",
-		.help = "Removes a peer to which no VM has a replica. The points that it has sent "
-			"stay in the store.",
+		.brief = "remove a peer",
+		.help = "Removes a peer, provided that no VM is replicated to it. Restore points "
+			"received from the peer stay in the backup store.",
 		.example = "  clusterctl peer remove berlin",
 	},
 	{
@@ -60,16 +61,16 @@ static const struct cli_command commands[] = {
 		.flags = CLI_HIDDEN,
 		.job = "replica-switch",
 		.run = cmd_peer_answer,
-		.brief = "answer a question of a peer",
-		.help = "Reads a question as JSON from stdin, and writes the answer to stdout. The "
-			"nodes run it for their peers.",
+		.brief = "answer a request from a peer",
+		.help = "Reads a JSON request from stdin, and writes the reply to stdout. Nodes "
+			"run this command to serve their peers.",
 	},
 };
 
 const struct cli_page page_peer = {
 	.name = "peer",
 	.title = "Other sites",
-	.brief = "make other clusters and vaults known",
+	.brief = "add other clusters and vaults as peers",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

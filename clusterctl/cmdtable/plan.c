@@ -5,13 +5,14 @@
 
 #define OF_SNAPSHOT                                                                                \
 	{                                                                                          \
-		"snapshot", "FILE", "plan for the cluster in this file (plan export)", CLI_FILE    \
+		"snapshot", "FILE", \
+			"plan for the cluster described in this file (see plan export)", CLI_FILE \
 	}
 
 #define PLAN_OR_NOW                                                                                \
 	{ "plan", NULL, "only show what would be done (the default)" },                            \
 	{                                                                                          \
-		"now", NULL, "do it: move the VMs live"                                            \
+		"now", NULL, "apply the plan: live-migrate the VMs" \
 	}
 
 static const struct cli_command commands[] = {
@@ -20,9 +21,9 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.options = { OF_SNAPSHOT },
 		.run = cmd_headroom,
-		.brief = "check whether any node may fail",
-		.help = "Shows for each node where its VMs would start if it failed now. The exit "
-			"is 1 if there is no room for one of them. To check the failure of any two "
+		.brief = "check whether all VMs still fit if any node fails",
+		.help = "Shows, for each node, where its VMs would start if it failed now. The "
+			"exit status is 1 if any VM would not fit. To check the failure of any two "
 			"nodes at once, use plan admission 2.",
 		.example = "  clusterctl headroom",
 	},
@@ -34,10 +35,10 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_balance,
 		.brief = "spread the VMs evenly over the nodes",
-		.help = "Shows which VMs should move so that no node is overloaded and all are "
-			"about equally full, by memory and by recent load; --now moves them. The "
-			"setting balance.mode says what the cluster does by itself about a node "
-			"that stays too busy.",
+		.help = "Shows which VMs should move so that no node is overloaded, and memory use "
+			"and recent load are about even; --now moves them. The setting "
+			"balance.mode controls what the cluster does automatically when a node "
+			"stays too busy.",
 		.example = "  clusterctl balance\n"
 			   "  clusterctl balance --now",
 	},
@@ -48,9 +49,10 @@ static const struct cli_command commands[] = {
 		.options = { PLAN_OR_NOW },
 		.flags = CLI_CHANGES,
 		.run = cmd_consolidate,
-		.brief = "find nodes that can be switched off",
-		.help = "Shows how to empty as many nodes as possible while any one of the others "
-			"may still fail; --now moves the VMs. Use node drain to keep a node empty.",
+		.brief = "find nodes that can be powered off",
+		.help = "Shows how to empty as many nodes as possible while still tolerating the "
+			"failure of any one remaining node; --now moves the VMs. Use node drain to "
+			"keep a node empty.",
 		.example = "  clusterctl consolidate",
 	},
 	{
@@ -60,11 +62,11 @@ static const struct cli_command commands[] = {
 			  { "OF", CLI_TEXT, CLI_OPTIONAL } },
 		.options = { OF_SNAPSHOT },
 		.run = cmd_plan,
-		.brief = "show where VMs would go in a given case",
-		.help = "Shows where VMs would go, and changes nothing. WHAT is restart "
-			"[NODE,...], the failure of these nodes; place, VMs that are on no node; "
-			"drain NODE,...; balance; admission [N], the failure of any N nodes; or "
-			"consolidate [N]. The exit is 1 if a VM has no place.",
+		.brief = "show where VMs would go in a given scenario",
+		.help = "Shows where VMs would go, and changes nothing. WHAT is one of: restart "
+			"[NODE,...] (these nodes fail); place (place the VMs that are not on any "
+			"node); drain NODE,...; balance; admission [N] (any N nodes fail); or "
+			"consolidate [N]. The exit status is 1 if a VM cannot be placed.",
 		.example = "  clusterctl plan restart n1,n2\n"
 			   "  clusterctl plan --snapshot cluster.json admission 2",
 	},
@@ -72,10 +74,10 @@ static const struct cli_command commands[] = {
 		.words = "plan export",
 		.role = ROLE_READER,
 		.run = cmd_snapshot,
-		.brief = "write the cluster to a file, to plan elsewhere",
+		.brief = "export a cluster description for offline planning",
 		.help = "Writes nodes, VMs and rules as a JSON document to stdout. With --snapshot "
-			"FILE the planning commands use it without a cluster. It has names and "
-			"sizes, but no secrets and no definitions.",
+			"FILE, the planning commands use this document and need no cluster. It "
+			"contains names and sizes, but no secrets or definitions.",
 		.example = "  clusterctl plan export > cluster.json",
 	},
 	{
@@ -84,9 +86,9 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { OF_SNAPSHOT },
 		.run = cmd_why_vm,
-		.brief = "show why a VM would go to which node",
-		.help = "Shows how the planner judges each node for a VM now, and which one it "
-			"would choose. The VM stays where it is.",
+		.brief = "show which node a VM would go to, and why",
+		.help = "Shows how the planner currently rates each node for a VM, and which one "
+			"it would choose. The VM is not moved.",
 		.example = "  clusterctl why vm web1",
 	},
 	{
@@ -96,7 +98,7 @@ static const struct cli_command commands[] = {
 		.options = { OF_SNAPSHOT },
 		.run = cmd_why_not,
 		.brief = "show why a VM cannot run on a node",
-		.help = "Shows what keeps a VM from a node, or that it can go there.",
+		.help = "Shows what, if anything, prevents a VM from running on a node.",
 		.example = "  clusterctl why-not web1 n2",
 	},
 	{
@@ -106,7 +108,7 @@ static const struct cli_command commands[] = {
 		.options = { OF_SNAPSHOT },
 		.flags = CLI_OLD,
 		.run = cmd_what_if,
-		.brief = "the earlier name of plan restart",
+		.brief = "the former name of plan restart",
 		.help = "The same as clusterctl plan restart NODE.",
 		.example = "  clusterctl what-if node-fails n1,n2",
 	},
@@ -115,9 +117,9 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.flags = CLI_OLD,
 		.run = cmd_snapshot,
-		.brief = "the earlier name of plan export",
-		.help = "The same as clusterctl plan export. For snapshots of VMs see clusterctl "
-			"vm snapshot.",
+		.brief = "the former name of plan export",
+		.help = "The same as clusterctl plan export. For VM snapshots, see clusterctl vm "
+			"snapshot.",
 		.example = "  clusterctl snapshot > cluster.json",
 	},
 };

@@ -9,12 +9,14 @@
 
 #define OF_POINT                                                                                   \
 	{                                                                                          \
-		"point", "POINT", "this point, or a beginning of its name (default: the newest)"   \
+		"point", "POINT", \
+			"name of the restore point, or a prefix of it (default: the newest)" \
 	}
 
 #define ON_VOLUME                                                                                  \
 	{                                                                                          \
-		"volume", "VOLUME", "put the disks here (default: as replica add has said)",       \
+		"volume", "VOLUME", \
+			"put the disks on this volume (default: as set with replica add)", \
 			CLI_VOLUME                                                                 \
 	}
 
@@ -25,19 +27,21 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "to", "PEER[:VOLUME]", "the peer, and its volume for the disks", CLI_PEER,
 			  .needed = true },
-			{ "every", "TIME", "how often, at least 1m (default: 5m; to a vault each "
-					   "backup)", CLI_TIME },
-			{ "keep", "NUMBER", "points that the other cluster keeps (default: 24)" },
-			{ "bridge", "HERE=THERE", "a bridge has another name there",
+			{ "every", "TIME",
+			  "replication interval, at least 1m (default: 5m; a vault gets each "
+			  "backup)", CLI_TIME },
+			{ "keep", "NUMBER",
+			  "number of restore points that the other cluster keeps (default: 24)" },
+			{ "bridge", "HERE=THERE", "map a bridge to its name at the other site",
 			  .repeats = true },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_add,
-		.brief = "send a VM to a peer every few minutes",
-		.help = "Asks the other site whether it has a store, a volume, room and the "
-			"bridges, and then sends it points of the VM. Typed again, it changes what "
-			"is given and keeps the rest.",
+		.brief = "replicate a VM to a peer every few minutes",
+		.help = "Checks that the other site has a backup store, a volume, free space and "
+			"the required bridges, and then starts sending it the VM's restore points. "
+			"If you run the command again, it changes only the options that you give.",
 		.example = "  clusterctl replica add web1 --to berlin\n"
 			   "  clusterctl replica add tag=prod --to berlin:data1 --bridge br7=br0",
 	},
@@ -47,9 +51,10 @@ static const struct cli_command commands[] = {
 		.reads_as_root = true,
 		.args = { { "VM", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_replica_list,
-		.brief = "list what is sent from here, and what has arrived",
+		.brief = "list outgoing replicas and received copies",
 		.help = "Lists the replicas of this cluster's VMs, and the copies that peers have "
-			"sent. With a VM it also lists the points of its copy.",
+			"sent. If you name a VM, it also lists the restore points of that VM's "
+			"copy.",
 		.example = "  clusterctl replica list\n"
 			   "  clusterctl replica list web1",
 	},
@@ -59,9 +64,9 @@ static const struct cli_command commands[] = {
 		.options = { TO_PEER, ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_sync,
-		.brief = "make a point now, and wait until it has arrived",
-		.help = "Makes a point of the VM, after a backup that is under way, and waits "
-			"until its peers have it.",
+		.brief = "send a new restore point and wait until it arrives",
+		.help = "Creates a restore point of the VM, and waits until its peers have "
+			"received it. A backup that is already running finishes first.",
 		.example = "  clusterctl replica sync web1",
 	},
 	{
@@ -70,9 +75,9 @@ static const struct cli_command commands[] = {
 		.options = { TO_PEER, ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_pause,
-		.brief = "send no points for a while",
-		.help = "Sends no points of the VM until replica resume. The peer keeps those that "
-			"it has.",
+		.brief = "pause the replication of a VM",
+		.help = "Stops sending the VM's restore points until you run replica resume. The "
+			"peer keeps those that it already has.",
 		.example = "  clusterctl replica pause web1",
 	},
 	{
@@ -81,8 +86,9 @@ static const struct cli_command commands[] = {
 		.options = { TO_PEER, ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_resume,
-		.brief = "send points again",
-		.help = "Ends a pause. The next point has all that has changed meanwhile.",
+		.brief = "resume the replication of a VM",
+		.help = "Resumes a paused replica. The next restore point contains all changes "
+			"made in the meantime.",
 		.example = "  clusterctl replica resume web1",
 	},
 	{
@@ -90,14 +96,16 @@ static const struct cli_command commands[] = {
 		.args = { { "VM", CLI_VM, CLI_ONE } },
 		.options = {
 			TO_PEER,
-			{ "force", NULL, "also if the other site may have the VM" },
+			{ "force", NULL,
+			  "proceed even if the other site may have taken over the VM" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_remove,
-		.brief = "end a replica, or drop a copy that has arrived",
-		.help = "Where the VM runs, it ends the sending. At the other site it deletes the "
-			"standby disks. The points stay until vm backup remove.",
+		.brief = "remove a replica, or a received copy",
+		.help = "At the site where the VM runs, this command stops the replication. At the "
+			"other site it deletes the standby disks. Restore points are kept until "
+			"you run vm backup remove.",
 		.example = "  clusterctl replica remove web1",
 	},
 	{
@@ -105,17 +113,18 @@ static const struct cli_command commands[] = {
 		.args = { { "VM", CLI_COPY, CLI_ONE } },
 		.options = {
 			OF_POINT,
-			{ "network", "BRIDGE", "put its network cards on this bridge" },
-			{ "same-network", NULL, "connect it to the networks of the real VM" },
+			{ "network", "BRIDGE",
+			  "connect the test VM's network cards to this bridge" },
+			{ "same-network", NULL, "connect the test VM to the real VM's networks" },
 			ON_VOLUME,
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.job = "replica-test",
 		.run = cmd_replica_test,
-		.brief = "start a copy for a test, while the VM runs elsewhere",
-		.help = "Makes the VM NAME-test of a point that has arrived, and starts it with "
-			"its links down. Points go on arriving.",
+		.brief = "start a test copy while the VM runs at the other site",
+		.help = "Creates the VM NAME-test from a received restore point, and starts it "
+			"with its network links down. Replication continues during the test.",
 		.example = "  clusterctl replica test web1\n"
 			   "  clusterctl replica test web1 --network isolated",
 	},
@@ -125,8 +134,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_test_end,
-		.brief = "remove the VM of a test",
-		.help = "Switches the VM of replica test off, and removes it with its disks.",
+		.brief = "remove the test VM",
+		.help = "Powers off the VM that replica test created, and removes it with its "
+			"disks.",
 		.example = "  clusterctl replica test-end web1",
 	},
 	{
@@ -136,10 +146,11 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.job = "replica-switch",
 		.run = cmd_replica_switch,
-		.brief = "move a VM to the other site, without loss",
+		.brief = "move a VM to the other site without data loss",
 		.help = "Shuts the VM down, sends its last changes, and starts it at the other "
-			"site, which sends points back from then on. It is typed where the VM "
-			"runs. After an interruption it goes on where it was.",
+			"site, which sends restore points back from then on. Run the command at "
+			"the site where the VM runs. If it is interrupted, run it again to "
+			"continue where it left off.",
 		.example = "  clusterctl replica switch web1",
 	},
 	{
@@ -147,17 +158,19 @@ static const struct cli_command commands[] = {
 		.args = { { "VM", CLI_COPY, CLI_ONE } },
 		.options = {
 			OF_POINT,
-			{ "yes", "VM", "confirm by the name of the VM, without a question" },
-			{ "force", NULL, "also if the other site answers that it runs" },
+			{ "yes", "VM", "confirm with the VM's name, without a prompt" },
+			{ "force", NULL,
+			  "proceed even if the other site reports that the VM is running" },
 			ON_VOLUME,
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.job = "replica-failover",
 		.run = cmd_replica_failover,
-		.brief = "start a VM here, because its site is dead",
-		.help = "Starts the VM from a point that has arrived; all that it has written "
-			"since is lost. It is refused if the other site answers that the VM runs.",
+		.brief = "start a VM here because its site is down",
+		.help = "Starts the VM from a received restore point; everything that the VM has "
+			"written since then is lost. The command is refused if the other site "
+			"reports that the VM is running.",
 		.example = "  clusterctl replica failover web1\n"
 			   "  clusterctl replica failover web1 --point 2026-12-21T1405 --yes web1",
 	},
@@ -165,14 +178,15 @@ static const struct cli_command commands[] = {
 		.words = "replica stay",
 		.args = { { "VM", CLI_VM, CLI_ONE } },
 		.options = {
-			{ "force", NULL, "also if the other site may run it" },
+			{ "force", NULL,
+			  "proceed even if the VM may be running at the other site" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.run = cmd_replica_stay,
-		.brief = "keep a VM here that was leaving, or is away",
-		.help = "Gives a switch up, so that vm start starts the VM here again, with the "
-			"disks that it has here.",
+		.brief = "keep a VM at this site if it is leaving or away",
+		.help = "Abandons a switch to the other site, so that vm start can start the VM "
+			"here again, using its disks at this site.",
 		.example = "  clusterctl replica stay web1",
 	},
 	{
@@ -181,9 +195,10 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_protect,
-		.brief = "send points back after a failover",
-		.help = "Declares this site's VM the right one. The other site gives its own up as "
-			"soon as that is off, keeps its disks, and gets points from then on.",
+		.brief = "reverse the replication after a failover",
+		.help = "Declares the VM at this site to be the authoritative one. As soon as the "
+			"VM is off at the other site, that site gives it up, keeps its disks, and "
+			"starts receiving restore points.",
 		.example = "  clusterctl replica protect web1",
 	},
 };

@@ -9,8 +9,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_SETTING, CLI_OPTIONAL } },
 		.run = cmd_settings_get,
 		.brief = "show all settings, or the value of one",
-		.help = "Lists all settings with value, default and meaning, or prints the value "
-			"of one.",
+		.help = "Lists all settings with their value, default and description, or prints "
+			"the value of one setting.",
 		.example = "  clusterctl settings get migration.max_downtime_ms",
 	},
 	{
@@ -19,8 +19,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_settings_set,
 		.brief = "change a setting",
-		.help = "Changes a setting, on all nodes at once. The VALUE default restores its "
-			"default.",
+		.help = "Changes a setting on all nodes at once. To reset a setting, use 'default' "
+			"as the VALUE.",
 		.example = "  clusterctl settings set vm.stop_timeout_s 90",
 	},
 };

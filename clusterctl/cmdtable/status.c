@@ -6,13 +6,14 @@ static const struct cli_command commands[] = {
 	{
 		.words = "status",
 		.role = ROLE_READER,
-		.options = { { "nagios", NULL, "only the first line, with performance data" } },
+		.options = { { "nagios", NULL,
+			       "print only the first line, with performance data" } },
 		.run = cmd_status,
-		.brief = "show whether all is well",
-		.help = "Says in one line whether all is well, then lists the problems and the "
-			"nodes. Unlike every other command it exits as a monitoring plugin does: 0 "
-			"all is well, 1 warning, 2 critical (no quorum, or a VM that should run "
-			"does not), 3 unknown (clusterd does not answer).",
+		.brief = "show whether the cluster is healthy",
+		.help = "Summarizes the cluster's health in one line, then lists the problems and "
+			"the nodes. Unlike other commands, it uses the exit codes of a monitoring "
+			"plugin: 0 OK, 1 warning, 2 critical (no quorum, or a VM that should be "
+			"running is not), 3 unknown (clusterd does not answer).",
 		.example = "  clusterctl status",
 	},
 	{
@@ -20,27 +21,28 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.options = {
 			{ "follow", NULL, "show each new event, until Ctrl-C" },
-			{ "limit", "N", "how many events (default 50)" },
+			{ "limit", "N", "number of events to show (default 50)" },
 		},
 		.run = cmd_events,
 		.brief = "show what happened, and why",
-		.help = "Shows the newest events, oldest first.",
+		.help = "Shows the most recent events in chronological order.",
 		.example = "  clusterctl events --follow",
 	},
 	{
 		.words = "report",
 		.args = { { "INCIDENT", CLI_INCIDENT, CLI_OPTIONAL } },
 		.options = {
-			{ "since", "TIME", "begin then, like 30m, 14:00 or a date", CLI_TIME },
-			{ "until", "TIME", "end then (default now)", CLI_TIME },
-			{ "output", "FILE", "the archive, or a directory for it", CLI_FILE },
+			{ "since", "TIME",
+			  "start of the period, like 30m, 14:00 or a date", CLI_TIME },
+			{ "until", "TIME", "end of the period (default now)", CLI_TIME },
+			{ "output", "FILE", "archive to write, or a directory for it", CLI_FILE },
 		},
 		.run = cmd_report,
 		.brief = "gather state and logs for a bug report",
 		.help = "Writes the state of the cluster, and the versions and logs of all nodes, "
 			"into one archive without secrets, by default clusterd-report-DATE.tar.gz. "
 			"It covers the last hour, or the time around an incident. Parts that "
-			"cannot be had are named, and the rest is still written.",
+			"cannot be collected are listed, and the rest is still written.",
 		.example = "  clusterctl report\n"
 			   "  clusterctl report 7\n"
 			   "  clusterctl report --since 10m --output /tmp/report.tar.gz",
@@ -50,8 +52,8 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.run = cmd_operation_list,
 		.brief = "list running and finished operations",
-		.help = "Lists the operations that are running, and those that ended a while ago, "
-			"oldest first: starts, stops, migrations, fencing and others.",
+		.help = "Lists running and recently finished operations, oldest first: starts, "
+			"stops, migrations, fencing and others.",
 		.example = "  clusterctl operation list",
 	},
 	{
@@ -69,9 +71,10 @@ static const struct cli_command commands[] = {
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_wait,
-		.brief = "wait until an operation has ended",
+		.brief = "wait until an operation has finished",
 		.help = "Waits for an operation that was started with --no-wait or by someone "
-			"else, and exits as the command that started it would have.",
+			"else, and returns the exit status that the original command would have "
+			"returned.",
 		.example = "  clusterctl operation wait 42 --timeout 10m",
 	},
 	{
@@ -80,8 +83,8 @@ static const struct cli_command commands[] = {
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_cancel,
-		.brief = "cancel a migration, a merge or a move by its number",
-		.help = "Cancels a migration, like vm cancel.",
+		.brief = "cancel a migration, merge or disk move by its number",
+		.help = "Cancels a migration, a snapshot merge or a disk move, like vm cancel.",
 		.example = "  clusterctl operation cancel 42",
 	},
 };
@@ -89,7 +92,7 @@ static const struct cli_command commands[] = {
 const struct cli_page page_status = {
 	.name = "status",
 	.title = "State and history",
-	.brief = "see how a cluster is, and what happened",
+	.brief = "show a cluster's health and history",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

@@ -4,7 +4,8 @@
 
 #define NEXT_START                                                                                 \
 	{                                                                                          \
-		"next-start", NULL, "leave the running guest alone, apply at its next start"       \
+		"next-start", NULL, \
+			"apply the change at the VM's next start, not to the running guest" \
 	}
 
 #define SETTINGS                                                                                   \
@@ -20,72 +21,87 @@
 enum { HARDWARE_KEYS = 3 };
 
 static const struct cli_key set_keys[] = {
-	{ "memory", "SIZE|SIZE/MAX", "memory, like 4G; 4G/16G lets it grow to 16G while it runs",
+	{ "memory", "SIZE|SIZE/MAX",
+	  "memory, like 4G; with 4G/16G it can be raised to 16G while the VM runs",
 	  CLI_SIZE },
-	{ "vcpus", "N|N/MAX", "virtual CPUs, like 2; 2/8 lets it grow to 8 while it runs" },
-	{ "boot", "DEVICE,...", "what it boots from, in order: disk, cdrom, network, or like vda" },
-	{ "tags", "TAG,...", "tags to select it by; +TAG adds one, -TAG removes one", CLI_TAG },
-	{ "notes", "TEXT", "a line for other administrators" },
-	{ "backup", "WHEN|no", "when it is backed up, like 02:00, 'sun 03:00' or 'every 4h'" },
-	{ "backup_to", "VOLUME", "the volume for backups that they go to", CLI_VOLUME },
-	{ "backup_keep", "COUNT,...", "how many are kept, like 7d,4w,6m" },
-	{ "priority", "high|medium|low", "which VMs start first, and which give way" },
-	{ "ha", "yes|no", "whether it starts on another node if its node dies" },
-	{ "managed", "yes|no", "whether the cluster starts, moves and restarts it" },
-	{ "template", "yes|no", "whether it only serves for vm clone, and never starts" },
-	{ "balance", "yes|no", "whether it may be moved because a node is too busy" },
-	{ "protect_network", "yes|no", "whether it leaves a node whose bridge has no uplink" },
-	{ "drain", "live|quick|stop|leave", "how it leaves a node that is drained" },
-	{ "owners", "NODE,...|all", "nodes that may run it", CLI_NODE },
-	{ "prefer", "NODE,...", "nodes that it prefers, the best first", CLI_NODE },
-	{ "stop_timeout", "TIME", "time to shut down before it is switched off, like 90s",
+	{ "vcpus", "N|N/MAX",
+	  "virtual CPUs, like 2; with 2/8 they can be raised to 8 while the VM runs" },
+	{ "boot", "DEVICE,...", "boot order: disk, cdrom, network, or a device like vda" },
+	{ "tags", "TAG,...",
+	  "tags for selecting the VM; +TAG adds one, -TAG removes one", CLI_TAG },
+	{ "notes", "TEXT", "a one-line note for other administrators" },
+	{ "backup", "WHEN|no", "backup schedule, like 02:00, 'sun 03:00' or 'every 4h'" },
+	{ "backup_to", "VOLUME", "backup store for the VM's backups", CLI_VOLUME },
+	{ "backup_keep", "COUNT,...", "how many backups to keep, like 7d,4w,6m" },
+	{ "priority", "high|medium|low",
+	  "which VMs start first, and which give way when capacity is short" },
+	{ "ha", "yes|no", "whether the VM restarts on another node if its node fails" },
+	{ "managed", "yes|no", "whether the cluster starts, moves and restarts the VM" },
+	{ "template", "yes|no",
+	  "whether the VM is a template, which can be cloned but never starts" },
+	{ "balance", "yes|no", "whether the VM may be moved when its node is too busy" },
+	{ "protect_network", "yes|no",
+	  "whether the VM moves off a node whose bridge has no uplink" },
+	{ "drain", "live|quick|stop|leave", "what happens to the VM when its node is drained" },
+	{ "owners", "NODE,...|all", "nodes that may run the VM", CLI_NODE },
+	{ "prefer", "NODE,...", "preferred nodes, in order of preference", CLI_NODE },
+	{ "stop_timeout", "TIME",
+	  "time that the guest gets to shut down before it is powered off, like 90s",
 	  CLI_TIME },
-	{ "os", "windows|other", "a Windows is never switched off for taking longer than that" },
-	{ "on_guest_shutdown", "stop|restart", "what follows when the guest shuts itself down" },
+	{ "os", "windows|other",
+	  "a Windows guest is never powered off for exceeding stop_timeout" },
+	{ "on_guest_shutdown", "stop|restart", "what to do when the guest shuts itself down" },
 	{ "on_hang", "RUNG,...|none",
-	  "what is done when the guest hangs, in order: tell, capture, reset, restart" },
-	{ "hang_timeout", "TIME", "silence of the guest agent that is a hang, like 60s", CLI_TIME },
-	{ "cold_start_on_lost_save", "yes|no", "whether it boots if no node restores its memory" },
-	{ "cpu", "cluster|off|2008r2|defined|MODEL", "CPU that it gets at its next start" },
+	  "steps to take, in order, when the guest hangs: tell, capture, reset, restart" },
+	{ "hang_timeout", "TIME",
+	  "how long the guest agent may be silent before the guest counts as hung, like 60s",
+	  CLI_TIME },
+	{ "cold_start_on_lost_save", "yes|no",
+	  "whether the VM boots from its disks if no node can restore its saved memory" },
+	{ "cpu", "cluster|off|2008r2|defined|MODEL", "CPU that the VM gets at its next start" },
 	{ "downtime", "TIME", "longest pause at the end of a live migration, like 2s", CLI_TIME,
 	  .old = "max_blackout" },
 	{ "migration_timeout", "TIME", "longest duration of a live migration, like 30m", CLI_TIME,
 	  .old = "max_move" },
 	{ "quick_if_needed", "yes|no",
-	  "whether it is saved and restored where these two allow no live migration" },
+	  "whether to save and restore the VM if it cannot migrate live within downtime and "
+	  "migration_timeout" },
 	{ "postcopy_if_needed", "yes|no",
-	  "whether post-copy is tried before that; a failure of either node then restarts it" },
+	  "whether to try post-copy first if a live migration cannot finish; if either node fails "
+	  "during post-copy, the VM restarts" },
 	{ "apart", "LABEL,...",
-	  "never share a node with another VM that has this label here; db/domain: nor a failure "
-	  "domain; db:2: at most two do" },
+	  "never share a node with a VM that has the same apart label; db/domain: never share a "
+	  "failure domain; db:2: at most two VMs per node" },
 	{ "spread", "LABEL,...",
-	  "the same, if there is room; web/domain: evenly among the failure domains" },
-	{ "together", "LABEL,...", "always share a node with the VMs that have this label here" },
-	{ "near", "LABEL,...", "the same, if there is room" },
-	{ "after", "VM,...", "VMs that must be ready before it starts", CLI_VM },
+	  "like apart, but only if capacity allows; web/domain: spread evenly across failure "
+	  "domains" },
+	{ "together", "LABEL,...",
+	  "always share a node with the VMs that have the same together label" },
+	{ "near", "LABEL,...", "like together, but only if capacity allows" },
+	{ "after", "VM,...", "VMs that must be ready before this VM starts", CLI_VM },
 	{ "ready", "started|agent|delay:TIME|tcp:ADDRESS:PORT",
-	  "when it is ready for VMs that start after it", CLI_TIME },
+	  "when this VM counts as ready for the VMs that start after it", CLI_TIME },
 	{ 0 },
 };
 
 #define add_keys (set_keys + HARDWARE_KEYS)
 
 static const struct cli_key nic_set_keys[] = {
-	{ "mac", "ADDRESS", "which card, if the VM has several; the address alone will do",
+	{ "mac", "ADDRESS", "which card, if the VM has several; you can omit mac=",
 	  CLI_MAC },
-	{ "bridge", "BRIDGE", "a bridge of the nodes, like br0" },
-	{ "network", "NETWORK", "a libvirt network of the nodes, like default" },
-	{ "vlan", "ID|none", "its VLAN on that bridge, 1 to 4094" },
-	{ "link", "up|down", "whether its cable is plugged in" },
-	{ "rate", "RATE|none", "limit in each direction, like 100Mbit" },
+	{ "bridge", "BRIDGE", "a bridge on the nodes, like br0" },
+	{ "network", "NETWORK", "a libvirt network on the nodes, like default" },
+	{ "vlan", "ID|none", "the card's VLAN on the bridge, 1 to 4094" },
+	{ "link", "up|down", "whether the virtual cable is plugged in" },
+	{ "rate", "RATE|none", "bandwidth limit in each direction, like 100Mbit" },
 	{ 0 },
 };
 
 #define nic_add_keys (nic_set_keys + 1)
 
 static const struct cli_key disk_keys[] = {
-	{ "rate", "SIZE|none", "limit of bytes a second, like 100M" },
-	{ "iops", "N|none", "limit of requests a second" },
+	{ "rate", "SIZE|none", "maximum bytes per second, like 100M" },
+	{ "iops", "N|none", "maximum requests per second" },
 	{ 0 },
 };
 
@@ -95,12 +111,12 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.args = { { "NODE|SELECTION", CLI_NODE, CLI_OPTIONAL } },
 		.run = cmd_vm_list,
-		.brief = "list all VMs, or some",
-		.help = "Lists VMs with their state, node and size. PROTECTED says whether a VM "
-			"would start on another node if its node died now; vm show says why not. "
-			"For the states see STATES in clusterctl(8). A SELECTION is like tag=web, "
-			"node=n1,state=running, web1,web2 or 'web*'; every command takes one in "
-			"place of the name of a VM.",
+		.brief = "list all or selected VMs",
+		.help = "Lists VMs with their state, node and size. PROTECTED shows whether a VM "
+			"would start on another node if its node failed now; if not, vm show gives "
+			"the reason. For the states, see STATES in clusterctl(8). A SELECTION "
+			"looks like tag=web, node=n1,state=running, web1,web2 or 'web*'; every "
+			"command accepts one in place of a VM name.",
 		.example = "  clusterctl vm list tag=web\n"
 			   "  clusterctl vm list --json |\n"
 			   "      jq -r '.[] | select(.protected | .applies and (.ok | not)).name'",
@@ -111,8 +127,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.run = cmd_vm_show,
 		.brief = "show a VM and its settings",
-		.help = "Shows what a VM does and why, its disks and network cards, and its "
-			"settings.",
+		.help = "Shows a VM's state and the reason for it, its disks and network cards, "
+			"and its settings.",
 		.example = "  clusterctl vm show web1",
 	},
 	{
@@ -121,7 +137,7 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "cold", NULL, "discard saved memory and boot" },
-			{ "now", NULL, "do not wait for the VMs that it starts after" },
+			{ "now", NULL, "do not wait for the VMs listed in after=" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
@@ -137,15 +153,15 @@ static const struct cli_command commands[] = {
 		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
-			{ "force", NULL, "switch it off at once, like pulling the plug" },
+			{ "force", NULL, "power the VM off immediately, like pulling the plug" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES | CLI_FORCE_DESTROYS,
 		.run = cmd_vm_act,
 		.brief = "shut down a VM",
-		.help = "Asks the guest to shut down, and switches the VM off if it still runs "
-			"after its stop_timeout. It stays off until vm start.",
+		.help = "Asks the guest to shut down, and powers the VM off if it is still running "
+			"after its stop_timeout. The VM stays off until you run vm start.",
 		.example = "  clusterctl vm stop web1 --timeout 5m\n"
 			   "  clusterctl vm stop tag=test",
 	},
@@ -156,7 +172,7 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
 		.brief = "ask the guest to reboot",
-		.help = "Asks the guest to reboot, and does not wait until it has.",
+		.help = "Asks the guest to reboot, and does not wait for the reboot to finish.",
 		.example = "  clusterctl vm reboot web1",
 	},
 	{
@@ -166,7 +182,7 @@ static const struct cli_command commands[] = {
 		.options = { NO_QUESTION },
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_act,
-		.brief = "reset a VM, like its reset button",
+		.brief = "reset a VM, like pressing its reset button",
 		.help = "Resets a VM without asking the guest. Data that is not yet on its disks "
 			"is lost.",
 		.example = "  clusterctl vm reset web1",
@@ -187,8 +203,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
-		.brief = "continue a paused VM",
-		.help = "Continues a VM that vm pause or a disk error has paused.",
+		.brief = "resume a paused VM",
+		.help = "Resumes a VM that was paused by vm pause or by a disk error.",
 		.example = "  clusterctl vm resume web1",
 	},
 	{
@@ -196,19 +212,20 @@ static const struct cli_command commands[] = {
 		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
-			{ "live", NULL, "move it while it runs (the default)" },
-			{ "quick", NULL, "save its memory, and restore it on the other node" },
-			{ "with-disks", NULL, "copy the disks that only its node has, too" },
-			{ "plan", NULL, "only say where it would go, and how long that takes" },
+			{ "live", NULL, "move the VM while it runs (the default)" },
+			{ "quick", NULL, "save the VM's memory, and restore it on the other node" },
+			{ "with-disks", NULL, "also copy the VM's local disks" },
+			{ "plan", NULL,
+			  "only show where the VM would go, and how long that would take" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_migrate,
 		.brief = "move a VM to another node",
-		.help = "Moves a VM to NODE, or to the node that the cluster finds best. The VM "
-			"keeps running; its guest is paused only for a moment at the end. With "
-			"--quick the guest is paused all the time, but that works however busy it "
-			"is. With --with-disks its local disks are copied to the same paths on the "
-			"other node, and then deleted on the old one.",
+		.help = "Moves a VM to NODE, or to a node that the cluster chooses. The VM keeps "
+			"running; its guest is paused only for a moment at the end. With --quick "
+			"the guest is paused for the whole migration, which works no matter how "
+			"busy it is. With --with-disks its local disks are copied to the same "
+			"paths on the new node, and then deleted on the old one.",
 		.example = "  clusterctl vm migrate web1 n2",
 	},
 	{
@@ -217,17 +234,18 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cancel,
-		.brief = "cancel a migration, a merge, or the move of a disk",
-		.help = "Cancels the migration of a VM, which stays where it is. In the last "
-			"moments of a migration that is too late. Exits 0 if the VM stays, 1 if it "
-			"has moved. It also ends the merge of a snapshot, and the move of a disk.",
+		.brief = "cancel a migration, snapshot merge or disk move",
+		.help = "Cancels a VM's migration, so that the VM stays where it is. A migration "
+			"cannot be cancelled in its last moments. The exit status is 0 if the VM "
+			"stays, and 1 if it has moved. The command also cancels a snapshot merge "
+			"or a disk move.",
 		.example = "  clusterctl vm cancel web1",
 	},
 	{
 		.words = "vm console",
 		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
-		.options = { { "force", NULL, "end the session of another user" } },
+		.options = { { "force", NULL, "disconnect another user's session" } },
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_console,
 		.brief = "connect to a VM's serial console",
@@ -242,42 +260,47 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_screen,
-		.brief = "give a VM's screen to a VNC viewer",
-		.help = "Speaks VNC on stdin and stdout, on whichever node the VM runs. It ends "
-			"when the VM moves. The web page shows screens by it.",
+		.brief = "connect a VNC viewer to a VM's screen",
+		.help = "Serves a VM's screen as VNC on stdin and stdout, whichever node the VM "
+			"runs on. The session ends when the VM moves. The web page uses this "
+			"command to show screens.",
 		.example = "  clusterctl vm screen web1",
 	},
 	{
 		.words = "vm add",
 		.args = { { "FILE|NAME", CLI_FILE, CLI_ONE } },
 		.options = {
-			{ "disk", "VOLUME:SIZE", "make a disk on a volume, like data1:20G, or take "
-						 "one that is there by its path",
+			{ "disk", "VOLUME:SIZE",
+			  "create a disk on a volume, like data1:20G, or give the path of an "
+			  "existing disk",
 			  CLI_VOLUME, .repeats = true },
 			{ "nic", "KEY=VALUE", "add a network card, like bridge=br0,vlan=10",
 			  CLI_TEXT, .repeats = true },
 			{ "memory", "SIZE", "memory of a new VM (default 4G)", CLI_SIZE },
 			{ "cpus", "N", "virtual CPUs of a new VM (default 2)" },
-			{ "cdrom", "PATH", "image from which a new VM is installed", CLI_FILE },
-			{ "firmware", "uefi|bios", "how a new VM boots (default uefi, if all "
-						   "nodes have it)" },
-			{ "nvram", "PATH", "variables of UEFI that a new VM takes over", CLI_FILE },
-			{ "bus", "sata|virtio", "sata: for a guest without virtio drivers, which "
-						"also gets e1000e cards" },
-			{ "os", "windows|other", "windows: a new VM gets Secure Boot, a TPM and "
-						 "what else that needs" },
+			{ "cdrom", "PATH", "installation image for a new VM", CLI_FILE },
+			{ "firmware", "uefi|bios",
+			  "firmware of a new VM (default uefi, if all nodes support it)" },
+			{ "nvram", "PATH",
+			  "existing UEFI variables to use for a new VM", CLI_FILE },
+			{ "bus", "sata|virtio",
+			  "use sata for a guest without virtio drivers; it then also gets e1000e "
+			  "network cards" },
+			{ "os", "windows|other",
+			  "windows: a new VM gets Secure Boot, a TPM and the other features that "
+			  "Windows needs" },
 			CLOUD_INIT,
 			SETTINGS,
-			{ "stopped", NULL, "do not start it" },
+			{ "stopped", NULL, "do not start the VM" },
 			ONLY_PLAN,
 		},
 		.keys = add_keys,
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_add,
-		.brief = "create a VM, or add one that has a definition",
-		.help = "Adds a VM to the cluster and starts it. With --disk it is a new VM called "
-			"NAME. Else FILE is its libvirt definition, and - reads that from stdin; "
-			"its disks must be where every node reaches them.",
+		.brief = "create a VM, or add one from a libvirt definition",
+		.help = "Adds a VM to the cluster and starts it. With --disk, it creates a new VM "
+			"called NAME. Otherwise FILE is the VM's libvirt definition, or - to read "
+			"it from stdin; its disks must be accessible from every node.",
 		.example = "  clusterctl vm add web1 --memory 4G --cpus 2 --disk data1:20G --nic "
 			   "bridge=br0\n"
 			   "  clusterctl vm add web1.xml --set priority=high --set owners=n1,n2\n"
@@ -287,51 +310,59 @@ static const struct cli_command commands[] = {
 		.words = "vm import",
 		.args = { { "FILE", CLI_FILE, CLI_SOME } },
 		.options = {
-			{ "from", "NODE", "import a domain of this node's libvirt; without FILE, "
-					  "list them", CLI_NODE },
-			{ "warm", "SOURCE", "copy the guest FILE of this host while it runs" },
-			{ "finish", NULL, "with --warm: copy the rest after its shutdown, and add "
-					  "the VM" },
-			{ "compare", NULL, "with --warm: compare all blocks, and track no "
-					   "changes" },
-			{ "abandon", NULL, "with --warm: give up, and remove the copies" },
-			{ "plan", NULL, "with --warm: change nothing, show what would happen" },
+			{ "from", "NODE",
+			  "import a libvirt domain from this node; without FILE, list the node's "
+			  "domains", CLI_NODE },
+			{ "warm", "SOURCE",
+			  "copy a running guest from this host; FILE names the guest" },
+			{ "finish", NULL,
+			  "with --warm: once the guest is shut down, copy the remaining data and "
+			  "add the VM" },
+			{ "compare", NULL,
+			  "with --warm: compare all blocks instead of tracking changes" },
+			{ "abandon", NULL,
+			  "with --warm: abandon the import and remove the copies" },
+			{ "plan", NULL, "with --warm: only show what would happen" },
 			{ "name", "NAME", "name of the VM" },
-			{ "copy-disks", "VOLUME", "copy disks that are on no volume to this one",
+			{ "copy-disks", "VOLUME",
+			  "copy disks to this volume if they are not on a volume yet",
 			  CLI_VOLUME },
 			{ "volume", "VOLUME", "put disk images on this volume", CLI_VOLUME },
 			{ "format", "raw|qcow2", "format of the copies" },
-			{ "memory", "SIZE", "memory of a VM made from disk images (default 4G)",
+			{ "memory", "SIZE", "memory of a VM created from disk images (default 4G)",
 			  CLI_SIZE },
-			{ "vcpus", "N", "virtual CPUs of a VM made from disk images (default "
-				       "2)" },
-			{ "network", "BRIDGE", "connect its network cards to this bridge" },
-			{ "firmware", "uefi|bios", "how it boots (default: as its disk does)" },
-			{ "os", "windows|other", "mark it as a Windows; one made from disk images "
-						 "gets a generation ID" },
-			{ "bus", "sata|virtio", "connect its disks so, and do not convert the "
-						"guest" },
+			{ "vcpus", "N",
+			  "virtual CPUs of a VM created from disk images (default 2)" },
+			{ "network", "BRIDGE", "connect the VM's network cards to this bridge" },
+			{ "firmware", "uefi|bios",
+			  "the VM's firmware (default: detected from its disk)" },
+			{ "os", "windows|other",
+			  "mark the guest as Windows; if created from disk images, it also gets a "
+			  "generation ID" },
+			{ "bus", "sata|virtio",
+			  "attach the disks to this bus, and do not convert the guest" },
 			CLOUD_INIT,
 			SETTINGS,
-			{ "stopped", NULL, "do not start it" },
-			{ "trust", NULL, "do not check which files, sockets, programs and secrets "
-					 "of a node its definition uses" },
-			{ "print", NULL, "only print the definition that it would get" },
+			{ "stopped", NULL, "do not start the VM" },
+			{ "trust", NULL,
+			  "do not check which of a node's files, sockets, programs and secrets the "
+			  "definition uses" },
+			{ "print", NULL, "only print the definition that the VM would get" },
 			NO_QUESTION,
 		},
 		.keys = add_keys,
 		.flags = CLI_CHANGES,
 		.job = "import",
 		.run = cmd_vm_import,
-		.brief = "bring a VM from another host or hypervisor",
-		.help = "Makes a VM from a definition of another host's libvirt (virsh dumpxml), "
-			"from a guest of VMware, VirtualBox, oVirt or Proxmox VE (OVA, OVF, .vmx, "
+		.brief = "import a VM from another host or hypervisor",
+		.help = "Creates a VM from another host's libvirt definition (virsh dumpxml), from "
+			"a VMware, VirtualBox, oVirt or Proxmox VE guest (OVA, OVF, .vmx, "
 			"100.conf), or from disk images (VHD, VHDX, VMDK, VDI, qcow2, raw and "
-			"others). With --from it takes over a domain of a node's own libvirt, "
-			"which keeps running. Each change on the way is listed. The source stays "
-			"as it is; only libvirt on NODE forgets its domain. With --warm it copies "
-			"a guest of libvirt, Proxmox VE or ESXi while that runs; --finish bars it "
-			"from starting there.",
+			"others). Every change that the import makes is listed, and the source is "
+			"left as it is. With --from, the cluster takes over a libvirt domain on "
+			"NODE: the guest keeps running, and the domain is undefined in that node's "
+			"libvirt. With --warm, a libvirt, Proxmox VE or ESXi guest is copied while "
+			"it runs; --finish prevents it from starting on its old host.",
 		.example = "  clusterctl vm import server.ova --network br0\n"
 			   "  clusterctl vm import server.vhdx --name server --network br0\n"
 			   "  clusterctl vm import web1.xml --copy-disks data1\n"
@@ -344,22 +375,24 @@ static const struct cli_command commands[] = {
 		.words = "vm clone",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NEW-NAME", CLI_TEXT, CLI_ONE } },
 		.options = {
-			{ "linked", NULL, "build on the disks of a template, and copy nothing" },
-			{ "volume", "VOLUME", "put its disks on this volume (default: that of the "
-					      "first disk)", CLI_VOLUME },
+			{ "linked", NULL,
+			  "use the template's disks as backing files instead of copying them" },
+			{ "volume", "VOLUME",
+			  "put the clone's disks on this volume (default: the volume of the first "
+			  "disk)", CLI_VOLUME },
 			CLOUD_INIT,
 			SETTINGS,
-			{ "stopped", NULL, "do not start it" },
+			{ "stopped", NULL, "do not start the VM" },
 			ONLY_PLAN,
 		},
 		.keys = add_keys,
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.job = "clone",
 		.run = cmd_vm_clone,
-		.brief = "make a new VM from a template or a stopped VM",
-		.help = "Copies a template, or a VM that is off, and starts the copy. It has a new "
-			"UUID and new MAC addresses. A linked clone holds only its changes, and "
-			"needs the disks of its template for as long as it exists.",
+		.brief = "create a new VM from a template or a stopped VM",
+		.help = "Copies a template or a stopped VM, and starts the copy. The clone has a "
+			"new UUID and new MAC addresses. A linked clone holds only its own "
+			"changes, and always depends on its template's disks.",
 		.example = "  clusterctl vm clone web1 web2\n"
 			   "  clusterctl vm clone debian web3 --linked \\\n"
 			   "      --cloud-init user=admin,ssh-key=admin.pub,ip=dhcp",
@@ -368,16 +401,16 @@ static const struct cli_command commands[] = {
 		.words = "vm remove",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
-			{ "with-disks", NULL, "also delete the disks in its directories on "
-					      "volumes" },
-			{ "force", NULL, "remove it while it runs, if it is set managed=no" },
+			{ "with-disks", NULL,
+			  "also delete the disks in the VM's own directories on volumes" },
+			{ "force", NULL, "remove the VM even while it runs; requires managed=no" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_remove,
 		.brief = "remove a VM from the cluster",
-		.help = "Removes a VM that is off. Its disks stay, unless --with-disks is given.",
+		.help = "Removes a stopped VM. Its disks are kept unless --with-disks is given.",
 		.example = "  clusterctl vm remove web1",
 	},
 	{
@@ -388,10 +421,10 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_set,
 		.brief = "change settings, memory or CPUs of a VM",
-		.help = "Changes all given settings of a VM, or none. Set memory and vcpus in a "
-			"command of their own. They change while the VM runs, as far as possible; "
-			"the answer says what waits for its next start. Set boot in a command of "
-			"its own, too; it holds from the next start on.",
+		.help = "Changes a VM's settings; either all changes are applied or none. Set "
+			"memory and vcpus in a separate command. Where possible they change while "
+			"the VM runs; the output shows what has to wait for the next start. Set "
+			"boot in a separate command too; it takes effect at the next start.",
 		.example = "  clusterctl vm set web1 priority=high owners=n1,n2 stop_timeout=90s\n"
 			   "  clusterctl vm set web1 memory=8G vcpus=4",
 	},
@@ -401,9 +434,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.run = cmd_vm_rename,
-		.brief = "give a VM that is off another name",
-		.help = "Renames a VM that is off. It keeps its UUID, its settings, its place in "
-			"the start order, and the paths of its disks.",
+		.brief = "rename a stopped VM",
+		.help = "Renames a stopped VM. It keeps its UUID, its settings, its place in the "
+			"start order, and the paths of its disks.",
 		.example = "  clusterctl vm rename web1 shop1",
 	},
 	{
@@ -413,8 +446,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_vm_disk_list,
 		.brief = "list disks, with their sizes and limits",
-		.help = "Lists the disks of one VM, of a selection, or of all. SIZE is what the "
-			"guest sees, USED what the image takes on its volume.",
+		.help = "Lists the disks of one VM, a selection, or all VMs. SIZE is the size that "
+			"the guest sees; USED is the space that the image uses on its volume.",
 		.example = "  clusterctl vm disk list web1",
 	},
 	{
@@ -422,20 +455,21 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE },
 			  { "VOLUME:SIZE|PATH", CLI_FILE, CLI_ONE } },
 		.options = {
-			{ "size", "SIZE", "create the file, like 20G", CLI_SIZE },
-			{ "format", "raw|qcow2", "format of the file (default: as its name says, "
-						 "else raw; for VOLUME:SIZE the setting "
-						 "vm.disk_format)" },
-			{ "target", "TARGET", "name in the guest, like vdb (default: the next "
-					      "one)" },
-			{ "readonly", NULL, "the guest may not write to it" },
+			{ "size", "SIZE", "create the file with this size, like 20G", CLI_SIZE },
+			{ "format", "raw|qcow2",
+			  "file format (default: from the file name, otherwise raw; for "
+			  "VOLUME:SIZE, the setting vm.disk_format)" },
+			{ "target", "TARGET",
+			  "device name in the guest, like vdb (default: the next free name)" },
+			{ "readonly", NULL, "attach the disk read-only" },
 			NEXT_START,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_disk_add,
-		.brief = "add a disk, also while the VM runs",
-		.help = "Adds a disk to a VM. VOLUME:SIZE, like data1:20G, creates one. PATH is a "
-			"file that all nodes reach, or VOLUME:FILE, a file on a volume.",
+		.brief = "add a disk, even while the VM runs",
+		.help = "Adds a disk to a VM. VOLUME:SIZE, like data1:20G, creates a new disk. "
+			"PATH is a file that all nodes can access, or VOLUME:FILE for a file on a "
+			"volume.",
 		.example = "  clusterctl vm disk add web1 data1:20G\n"
 			   "  clusterctl vm disk add web1 data1:web1-logs.qcow2 --size 20G",
 	},
@@ -446,9 +480,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_disk_grow,
-		.brief = "enlarge a disk, also while the VM runs",
-		.help = "Enlarges a disk to SIZE, like 40G, or by +SIZE. Then enlarge the "
-			"partition and the file system in the guest. A disk never shrinks.",
+		.brief = "enlarge a disk, even while the VM runs",
+		.help = "Enlarges a disk to SIZE, like 40G, or by +SIZE. Afterwards, enlarge the "
+			"partition and the file system in the guest. Disks cannot be shrunk.",
 		.example = "  clusterctl vm disk grow web1 vda +10G",
 	},
 	{
@@ -456,16 +490,16 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE },
 			  { "VOLUME", CLI_VOLUME, CLI_ONE } },
 		.options = {
-			{ "format", "FORMAT", "convert it to raw or qcow2" },
-			{ "rate", "BYTES", "copy at most so much a second, like 100M" },
+			{ "format", "FORMAT", "convert the disk to raw or qcow2" },
+			{ "rate", "BYTES", "maximum bytes to copy per second, like 100M" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_disk_move,
-		.brief = "move a disk to another volume, also while the VM runs",
-		.help = "Copies a disk to a volume, has the VM use the copy, and deletes the old "
-			"image if that lies on a volume. clusterctl vm cancel ends it, and the "
-			"disk stays where it was.",
+		.brief = "move a disk to another volume, even while the VM runs",
+		.help = "Copies a disk to a volume, switches the VM to the copy, and deletes the "
+			"old image if it is on a volume. To cancel the move and leave the disk "
+			"where it was, run clusterctl vm cancel.",
 		.example = "  clusterctl vm disk move web1 vda data2\n"
 			   "  clusterctl vm disk move web1 vda data1 --format qcow2 --rate 100M",
 	},
@@ -473,15 +507,16 @@ static const struct cli_command commands[] = {
 		.words = "vm disk track",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE } },
 		.options = {
-			{ "rate", "BYTES", "copy at most so much a second, like 100M" },
+			{ "rate", "BYTES", "maximum bytes to copy per second, like 100M" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_disk_track,
-		.brief = "let backups read only the changes of a raw disk",
-		.help = "Converts a disk to qcow2, which notes what the guest writes between two "
-			"backups. It is a vm disk move within the disk's volume, so the VM may "
-			"run, and the volume needs room for a second copy meanwhile.",
+		.brief = "enable change tracking for backups of a raw disk",
+		.help = "Converts a disk to qcow2, which tracks what the guest writes between "
+			"backups. This works like vm disk move within the same volume: the VM can "
+			"keep running, and the volume temporarily needs free space for a second "
+			"copy.",
 		.example = "  clusterctl vm disk track web1 vda",
 	},
 	{
@@ -492,9 +527,9 @@ static const struct cli_command commands[] = {
 		.keys = disk_keys,
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_disk_set,
-		.brief = "limit a disk, also while the VM runs",
-		.help = "Limits the reading and writing of a disk together, so that one guest "
-			"leaves the storage to others, too.",
+		.brief = "limit a disk's I/O, even while the VM runs",
+		.help = "Limits a disk's combined reads and writes, so that one guest cannot "
+			"monopolize the storage.",
 		.example = "  clusterctl vm disk set web1 vda rate=100M iops=2000",
 	},
 	{
@@ -503,9 +538,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN, NEXT_START, NO_QUESTION },
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_disk_remove,
-		.brief = "remove a disk, also while the VM runs",
+		.brief = "remove a disk, even while the VM runs",
 		.help = "Removes the disk that vm show lists as TARGET. Unmount it in the guest "
-			"first. Its file stays, and the answer says where.",
+			"first. The disk's file is kept, and the output shows where it is.",
 		.example = "  clusterctl vm disk remove web1 vdb",
 	},
 	{
@@ -514,9 +549,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN, CD_OPTIONS },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cd_insert,
-		.brief = "put an ISO into a CD drive, also while the VM runs",
-		.help = "Puts an image into a CD drive of a VM, in place of the one that is there. "
-			"ISO is VOLUME:FILE, or a path that all nodes reach. A VM without a drive "
+		.brief = "insert an ISO into a CD drive, even while the VM runs",
+		.help = "Inserts an image into a VM's CD drive, replacing the current one. ISO is "
+			"VOLUME:FILE, or a path that all nodes can access. A VM without a drive "
 			"gets one at its next start.",
 		.example = "  clusterctl vm cd insert web1 data1:iso/rescue.iso",
 	},
@@ -526,8 +561,8 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN, CD_OPTIONS },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cd_eject,
-		.brief = "empty a CD drive, also while the VM runs",
-		.help = "Takes the image out of a CD drive of a VM. The drive and the file stay.",
+		.brief = "eject a CD, even while the VM runs",
+		.help = "Ejects the image from a VM's CD drive. The drive and the file are kept.",
 		.example = "  clusterctl vm cd eject web1",
 	},
 	{
@@ -537,55 +572,60 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_vm_snapshot_list,
 		.brief = "list snapshots",
-		.help = "Lists the snapshots of one VM, of a selection, or of all, the oldest "
-			"first. USED is the room that a snapshot's memory takes, and all that was "
-			"written between it and the next one.",
+		.help = "Lists the snapshots of one VM, a selection, or all VMs, oldest first. "
+			"USED is the space used by a snapshot's saved memory, plus everything "
+			"written between that snapshot and the next.",
 		.example = "  clusterctl vm snapshot list web1",
 	},
 	{
 		.words = "vm snapshot add",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
 		.options = {
-			{ "memory", NULL, "keep its memory, too; it is paused meanwhile" },
-			{ "no-freeze", NULL, "do not ask its guest agent to freeze file systems" },
+			{ "memory", NULL,
+			  "also save the VM's memory, pausing the guest while it is saved" },
+			{ "no-freeze", NULL, "do not ask the guest agent to freeze file systems" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_snapshot_add,
-		.brief = "take a snapshot, also while the VM runs",
-		.help = "Keeps the disks and the hardware of a VM as they are now, so that it can "
-			"go back to them. A snapshot is no backup: it is lost with its volume.",
+		.brief = "take a snapshot, even while the VM runs",
+		.help = "Preserves the current state of a VM's disks and hardware, so that you can "
+			"revert to it. A snapshot is not a backup: if the volume is lost, so is "
+			"the snapshot.",
 		.example = "  clusterctl vm snapshot add web1 before-update",
 	},
 	{
 		.words = "vm snapshot revert",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_SNAPSHOT, CLI_ONE } },
 		.options = {
-			{ "stop", NULL, "switch it off if it runs, and start it afterwards" },
+			{ "stop", NULL,
+			  "power the VM off if it is running, and start it afterwards" },
 			{ "cold", NULL, "do not use the snapshot's memory" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_snapshot_revert,
-		.brief = "take a VM back to a snapshot",
-		.help = "Discards all that a VM has written since a snapshot, and all newer "
-			"snapshots; this one stays. With memory the VM goes on from that moment.",
+		.brief = "revert a VM to a snapshot",
+		.help = "Discards everything that a VM has written since a snapshot, and all newer "
+			"snapshots. The snapshot itself is kept. If it includes memory, the VM "
+			"resumes from that moment.",
 		.example = "  clusterctl vm snapshot revert web1 before-update --stop",
 	},
 	{
 		.words = "vm snapshot remove",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_SNAPSHOT, CLI_ONE } },
 		.options = {
-			{ "forget", NULL, "only take it off the record, and merge nothing" },
+			{ "forget", NULL,
+			  "only remove the snapshot from the cluster's records, without merging" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES | CLI_DESTROYS,
 		.run = cmd_vm_snapshot_remove,
-		.brief = "remove a snapshot, also while the VM runs",
-		.help = "Merges what was written after a snapshot into its images. The VM keeps "
-			"all its data, and can no longer go back to that moment.",
+		.brief = "remove a snapshot, even while the VM runs",
+		.help = "Merges the data written after a snapshot into the snapshot's images. The "
+			"VM keeps all its data, but can no longer be reverted to that snapshot.",
 		.example = "  clusterctl vm snapshot remove web1 before-update",
 	},
 	{
@@ -594,7 +634,7 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_vm_nic_list,
 		.brief = "list network cards, with their settings",
-		.help = "Lists the network cards of one VM, of a selection, or of all.",
+		.help = "Lists the network cards of one VM, a selection, or all VMs.",
 		.example = "  clusterctl vm nic list web1",
 	},
 	{
@@ -602,16 +642,17 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
 		.options = {
 			{ "model", "MODEL", "model of the card (default virtio)" },
-			{ "mac", "ADDRESS", "its MAC address (default: a new one)", CLI_MAC },
+			{ "mac", "ADDRESS",
+			  "MAC address of the card (default: a new one)", CLI_MAC },
 			ONLY_PLAN,
 			NEXT_START,
 		},
 		.keys = nic_add_keys,
 		.flags = CLI_CHANGES | CLI_FIRST_KEY,
 		.run = cmd_vm_nic_add,
-		.brief = "add a network card, also while the VM runs",
-		.help = "Adds a network card to a VM, on a bridge or a libvirt network that the "
-			"nodes have. For a bridge its name alone will do.",
+		.brief = "add a network card, even while the VM runs",
+		.help = "Adds a network card to a VM, connected to a bridge or a libvirt network "
+			"on the nodes. For a bridge, you can omit bridge= and give just its name.",
 		.example = "  clusterctl vm nic add web1 bridge=br0 vlan=10",
 	},
 	{
@@ -621,9 +662,10 @@ static const struct cli_command commands[] = {
 		.keys = nic_set_keys,
 		.flags = CLI_CHANGES | CLI_FIRST_KEY,
 		.run = cmd_vm_nic_set,
-		.brief = "change a network card, also while the VM runs",
-		.help = "Connects a network card to another bridge, network or VLAN, pulls or "
-			"plugs its cable, or limits it. The guest keeps the card and its address.",
+		.brief = "change a network card, even while the VM runs",
+		.help = "Connects a network card to another bridge, network or VLAN, sets its link "
+			"up or down, or limits its bandwidth. The guest keeps the card and its MAC "
+			"address.",
 		.example = "  clusterctl vm nic set web1 bridge=br1 vlan=20\n"
 			   "  clusterctl vm nic set web1 52:54:00:12:34:56 link=down",
 	},
@@ -633,8 +675,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN, NEXT_START },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_nic_remove,
-		.brief = "remove a network card, also while the VM runs",
-		.help = "Removes the network card with this address; vm show lists them.",
+		.brief = "remove a network card, even while the VM runs",
+		.help = "Removes the network card with the given MAC address; vm show lists the "
+			"addresses.",
 		.example = "  clusterctl vm nic remove web1 52:54:00:12:34:56",
 	},
 	{
@@ -644,9 +687,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.run = cmd_vm_edit,
 		.brief = "change a VM's definition in an editor",
-		.help = "Opens the definition of a VM in $VISUAL or $EDITOR. If the cluster "
-			"refuses the text, it is kept, and the editor opens again. What a running "
-			"VM cannot take over waits for its next start.",
+		.help = "Opens a VM's definition in $VISUAL or $EDITOR. If the cluster rejects the "
+			"result, the editor opens again with your text. Changes that cannot be "
+			"applied to a running VM take effect at its next start.",
 		.example = "  EDITOR=nano clusterctl vm edit web1",
 	},
 	{
@@ -654,9 +697,9 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_discard_edit,
-		.brief = "discard the changes that wait for a VM's next start",
-		.help = "Gives a running VM the definition back that its guest runs with. The "
-			"guest notices nothing, and no file is deleted.",
+		.brief = "discard changes that are pending for a VM's next start",
+		.help = "Resets a VM's definition to the one that it is currently running with. "
+			"The guest is not affected, and no file is deleted.",
 		.example = "  clusterctl vm discard-edit web1",
 	},
 	{
@@ -665,22 +708,26 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.run = cmd_vm_dumpxml,
 		.brief = "print a VM's definition",
-		.help = "Writes the definition of a VM to stdout, as the cluster keeps it.",
+		.help = "Writes a VM's definition, as stored by the cluster, to stdout.",
 		.example = "  clusterctl vm dumpxml web1 > web1.xml",
 	},
 	{
 		.words = "vm accept",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
-			{ "changed", NULL, "its definition and disks are right as they are now" },
-			{ "not-running", NULL, "it does not run on the nodes that could not look" },
+			{ "changed", NULL,
+			  "confirm that the VM's current definition and disks are correct" },
+			{ "not-running", NULL,
+			  "confirm that the VM is not running on the nodes that could not be "
+			  "checked" },
 			NO_QUESTION,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_accept,
 		.brief = "confirm what the cluster cannot decide itself",
-		.help = "Confirms what a VM waits for; vm show says what that is. Without an "
-			"option it confirms the one thing that waits.",
+		.help = "Gives the confirmation that a VM is waiting for; vm show explains what "
+			"needs confirming. If only one confirmation is pending, no option is "
+			"needed.",
 		.example = "  clusterctl vm accept --changed web1",
 	},
 };

@@ -4,7 +4,8 @@
 
 #define FROM_DIRECTORY                                                                             \
 	{                                                                                          \
-		"from", "DIR", "use this store, or directory of a VM or a point in one", CLI_FILE  \
+		"from", "DIR", "use this backup store, or a VM's or restore point's directory in " \
+			"a backup store", CLI_FILE \
 	}
 
 static const struct cli_command commands[] = {
@@ -12,16 +13,16 @@ static const struct cli_command commands[] = {
 		.words = "vm backup now",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
-			{ "full", NULL, "copy all of its disks, not only what has changed" },
-			{ "no-freeze", NULL, "do not ask its guest agent to freeze file systems" },
+			{ "full", NULL, "copy the disks in full, not only what has changed" },
+			{ "no-freeze", NULL, "do not ask the guest agent to freeze file systems" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_backup_now,
-		.brief = "back a VM up, also while it runs",
-		.help = "Copies the disks and the definition of a VM, as they are at one moment, "
-			"to a volume for backups (volume add --for backups). vm set NAME "
-			"backup=02:00 does that each night.",
+		.brief = "back up a VM, even while it runs",
+		.help = "Writes a point-in-time copy of a VM's disks and definition to a backup "
+			"store (volume add --for backups). For a nightly backup, run vm set NAME "
+			"backup=02:00.",
 		.example = "  clusterctl vm backup now web1\n"
 			   "  clusterctl vm backup now tag=prod",
 	},
@@ -31,8 +32,9 @@ static const struct cli_command commands[] = {
 		.options = { ONLY_PLAN },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_backup_cancel,
-		.brief = "end a backup that is under way",
-		.help = "Ends the backup of a VM, and merges its snapshot. Earlier points stay.",
+		.brief = "cancel a running backup",
+		.help = "Cancels a VM's running backup, and merges the backup's snapshot. Earlier "
+			"restore points are kept.",
 		.example = "  clusterctl vm backup cancel web1",
 	},
 	{
@@ -42,10 +44,10 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.options = { FROM_DIRECTORY },
 		.run = cmd_vm_backup_list,
-		.brief = "list the backups of VMs",
-		.help = "Lists the points of one VM or of all, the oldest first, also of VMs that "
-			"were removed. SIZE is the room that a point takes in its store. For the "
-			"cluster's own records see cluster backup.",
+		.brief = "list VM backups",
+		.help = "Lists the restore points of one VM or of all VMs, including removed VMs, "
+			"oldest first. SIZE is the space that a restore point uses in its backup "
+			"store. For backups of the cluster's own records, see cluster backup.",
 		.example = "  clusterctl vm backup list web1\n"
 			   "  clusterctl vm backup list --from /mnt/store",
 	},
@@ -53,17 +55,21 @@ static const struct cli_command commands[] = {
 		.words = "vm backup restore",
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
 		.options = {
-			{ "all", NULL, "bring back each VM that the cluster lacks, or that waits "
-				       "for its disks" },
-			{ "as", "NEW-NAME", "make a second VM, with a new UUID and MAC addresses" },
+			{ "all", NULL, "restore every VM that is missing from the cluster or "
+			  "waiting for its disks" },
+			{ "as", "NEW-NAME",
+			  "create a second VM, with a new UUID and new MAC addresses" },
 			CLOUD_INIT,
-			{ "in-place", NULL, "give the stopped VM the disks of the point" },
-			{ "disk", "TARGET", "only this disk, with --in-place or --to", CLI_DISK },
-			{ "to", "FILE", "write that disk to a new image file", CLI_FILE },
+			{ "in-place", NULL,
+			  "replace the stopped VM's disks with those from the restore point" },
+			{ "disk", "TARGET",
+			  "with --in-place or --to: restore only this disk", CLI_DISK },
+			{ "to", "FILE", "write the selected disk to a new image file", CLI_FILE },
 			{ "volume", "VOLUME", "put the disks on this volume (default: where they "
 					      "were)", CLI_VOLUME },
-			{ "trust", NULL, "do not check which files, sockets, programs and secrets "
-					 "of a node the point's definition uses" },
+			{ "trust", NULL,
+			  "do not check which of a node's files, sockets, programs and secrets the "
+			  "restored definition uses" },
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 			NO_QUESTION,
@@ -71,10 +77,11 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.job = "restore",
 		.run = cmd_vm_backup_restore,
-		.brief = "bring a VM or a disk back from a backup",
-		.help = "Copies the disks of a point, by default the newest, to new images; it "
-			"overwrites nothing. Without an option, a VM that the cluster does not "
-			"have comes back as itself. The VM is off afterwards.",
+		.brief = "restore a VM or a disk from a backup",
+		.help = "Copies the disks of a restore point, by default the newest, to new "
+			"images; nothing is overwritten. Without options, a VM that is missing "
+			"from the cluster is restored with its original identity. The VM is off "
+			"afterwards.",
 		.example = "  clusterctl vm backup restore web1 --as web1-old\n"
 			   "  clusterctl vm backup restore web1 --as web2 --cloud-init ip=dhcp\n"
 			   "  clusterctl vm backup restore web1 2026-12-21 --in-place\n"
@@ -86,20 +93,20 @@ static const struct cli_command commands[] = {
 		.words = "vm backup verify",
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
 		.options = {
-			{ "sums", NULL, "only compare its files with their sums" },
+			{ "sums", NULL, "only verify the checksums of the backup's files" },
 			{ "timeout", "TIME", "wait this long for the guest agent (default: 5m)",
 			  CLI_TIME },
-			{ "due", NULL, "verify each VM that was not verified for a week" },
+			{ "due", NULL, "verify each VM that has not been verified for a week" },
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 		},
 		.job = "verify",
 		.run = cmd_vm_backup_verify,
-		.brief = "find out whether a backup boots",
-		.help = "Checks the sums of a point, by default the newest, and boots a copy of it "
-			"on this node, without a network. It has passed if the guest agent "
-			"answers. The exit is 1 if it has failed, and 6 if the guest has no "
-			"agent; a screenshot is kept then.",
+		.brief = "test whether a backup boots",
+		.help = "Verifies the checksums of a restore point, by default the newest, and "
+			"boots a copy of it on this node, without a network. The test boot passes "
+			"if the guest agent answers. The exit status is 1 if the test fails, and 6 "
+			"if the guest has no agent; a screenshot is then saved.",
 		.example = "  clusterctl vm backup verify web1\n"
 			   "  clusterctl vm backup verify web1 2026-12-21 --sums",
 	},
@@ -108,14 +115,15 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "POINT", CLI_TEXT, CLI_OPTIONAL },
 			  { "DIR", CLI_FILE, CLI_ONE } },
 		.options = {
-			{ "filesystem", "DEVICE", "show only this one, like /dev/sdb1" },
+			{ "filesystem", "DEVICE", "mount only this file system, like /dev/sdb1" },
 			FROM_DIRECTORY,
 		},
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_backup_mount,
-		.brief = "show the guest's files of a backup",
-		.help = "Shows the files of a point, by default the newest, read-only in an empty "
-			"directory of this node. It needs the package guestmount.",
+		.brief = "mount a backup to access the guest's files",
+		.help = "Mounts the guest's files from a restore point, by default the newest, "
+			"read-only on an empty directory on this node. This requires the "
+			"guestmount package.",
 		.example = "  clusterctl vm backup mount web1 /mnt/old\n"
 			   "  clusterctl vm backup mount web1 2026-12-21 /mnt/old",
 	},
@@ -123,25 +131,25 @@ static const struct cli_command commands[] = {
 		.words = "vm backup unmount",
 		.args = { { "DIR", CLI_FILE, CLI_ONE } },
 		.run = cmd_vm_backup_unmount,
-		.brief = "end the mount of a backup",
-		.help = "Ends what vm backup mount has begun. Points of that VM can be removed "
-			"again afterwards.",
+		.brief = "unmount a backup",
+		.help = "Unmounts a backup that was mounted with vm backup mount. Afterwards the "
+			"VM's restore points can be removed again.",
 		.example = "  clusterctl vm backup unmount /mnt/old",
 	},
 	{
 		.words = "vm backup remove",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
 		.options = {
-			{ "all", NULL, "remove all of its points" },
+			{ "all", NULL, "remove all of the VM's restore points" },
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_backup_remove,
-		.brief = "remove a backup of a VM, or all",
-		.help = "Removes a point for good. Later points that are built on it get its data "
-			"first, and stay whole.",
+		.brief = "remove one or all backups of a VM",
+		.help = "Removes a restore point permanently. Its data is first merged into any "
+			"later restore points that depend on it, so they stay intact.",
 		.example = "  clusterctl vm backup remove web1 2026-12-21\n"
 			   "  clusterctl vm backup remove web1 --all",
 	},
@@ -150,7 +158,7 @@ static const struct cli_command commands[] = {
 const struct cli_page page_vm_backup = {
 	.name = "vm-backup",
 	.title = "Backups of VMs",
-	.brief = "back virtual machines up, and restore them",
+	.brief = "back up and restore virtual machines",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

@@ -43,7 +43,7 @@ static enum outcome ask_part(struct gathering *gathering, json_t *ask, struct no
 		answer = json_array_get(answers, 0);
 		part = json_object_get(answer, "log");
 		if (!field_true(answer, "answered"))
-			return node_failed(log, "its clusterd did not answer");
+			return node_failed(log, "clusterd on that node did not respond");
 		if (json_is_object(part) &&
 		    field_number(part, "turn") != field_number(ask, "turn")) {
 			clock_sleep(BUSY_PAUSE_MS);
@@ -147,13 +147,15 @@ static const char *obstacle_of(const struct gathering *gathering, const json_t *
 	const json_t *self = json_object_get(gathering->status, "node");
 
 	if (field_is(json_object_get(node, "facts"), "daemon_version", "0.1.0"))
-		return "it has clusterd 0.1.0, which sends no logs; use journalctl there";
+		return "that node runs clusterd 0.1.0, which cannot send logs; use journalctl "
+		       "there";
 	if (field_is(self, "version", "0.1.0"))
-		return "this node still runs clusterd 0.1.0, which fetches no logs";
+		return "this node still runs clusterd 0.1.0, which cannot fetch logs";
 	if (!field_true(gathering->status, "current"))
-		return "there is no quorum; run clusterctl report as root there, too";
+		return "there is no quorum; also run clusterctl report as root on that node";
 	if (!field_true(node, "member"))
-		return "it is down or out of reach; run clusterctl report as root there, too";
+		return "the node is down or unreachable; also run clusterctl report as root on "
+		       "that node";
 	return NULL;
 }
 

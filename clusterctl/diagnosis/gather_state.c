@@ -69,7 +69,8 @@ static bool add_file(struct state_run *run, const char *name, const char *text)
 	size_t len = strlen(text);
 
 	if (run->bytes + len > STATE_BYTES_MAX) {
-		gather_note_missing(run->gathering, name, "the state has reached its size limit");
+		gather_note_missing(run->gathering, name,
+				    "the collected cluster state has reached its size limit");
 		return false;
 	}
 	run->bytes += len;
@@ -200,7 +201,8 @@ static void gather_as_reader(struct state_run *run)
 		if (!gather_definition(run, field_text(json_array_get(vms, i), "name")))
 			break;
 	if (run->is_daemon_gone || i < json_array_size(vms))
-		gather_note_missing(gathering, "the rest of the state", "for the same reason");
+		gather_note_missing(gathering,
+				    "the rest of the cluster state", "for the same reason");
 }
 
 /* The daemon keeps secrets from readers. The variable also covers a connection after a restart. */

@@ -34,7 +34,7 @@ static void say_differences(const char *before, const char *after, const char *s
 	_cleanup_(buf_free) struct buf lines = { 0 };
 
 	domain_compare(before, after, COMPARE_ALL, said, &lines);
-	say_list("Its definition differs from the original in these parts:", &lines);
+	say_list("The VM's definition differs from the original in these parts:", &lines);
 }
 
 void admission_say_losses(const char *before, const char *after)
@@ -45,12 +45,12 @@ void admission_say_losses(const char *before, const char *after)
 static void say_refused(const struct admission *admission, const struct buf *refused)
 {
 	say_list(admission->origin == ADMISSION_PEER
-			 ? "These parts are left out, because a VM of a peer gets no file, socket, "
-			   "device or program of a node, and no part that is not known. clusterctl "
-			   "vm edit adds them:"
-			 : "These parts are left out, because they use a file, socket, device or "
-			   "program of a node or of another VM, or are not known. clusterctl vm "
-			   "edit adds them afterwards, and --trust keeps them:",
+			 ? "These parts are left out, because a peer's VM must not use a node's "
+			   "files, sockets, devices or programs, or contain unrecognized parts. "
+			   "You can add them with clusterctl vm edit:"
+			 : "These parts are left out, because they are not recognized, or use a "
+			   "file, socket, device or program of a node or another VM. Add them "
+			   "afterwards with clusterctl vm edit, or keep them with --trust:",
 		 refused);
 }
 
@@ -76,11 +76,12 @@ static void take_own_parts(struct import *import, const char *own)
 		return;
 	domain_compare(buf_str(&text), import->xml, COMPARE_ALL, "", &taken);
 	if (taken.len)
-		ctl_say("It gets its CD images, its read-only disks and what it uses of the nodes "
-			"from this cluster's own record, also those named above.");
+		ctl_say("The VM's CD images, read-only disks and node resources, including any "
+			"listed above, are taken from this cluster's own record of the VM.");
 	replace_definition(import, &text);
 	domain_compare(own, import->xml, COMPARE_ELEMENTS, "", &lost);
-	say_list("It had these parts in this cluster, and comes back without them:", &lost);
+	say_list("The VM previously had these parts in this cluster, but returns without them:",
+		 &lost);
 }
 
 bool admission_run(struct import *import, const struct admission *admission,

@@ -41,8 +41,9 @@ static int note_use(struct granting *granting, const char *path, bool has_header
 	if (!has_header && !is_written)
 		return 0;
 	if (has_file(has_header ? &granting->bytes : &granting->headers, path))
-		return backup_fail(why, -EINVAL, "the guest could rewrite the header of %s, which "
-				   "it also gets as raw data", path);
+		return backup_fail(why, -EINVAL,
+				   "the guest could rewrite the header of %s, because it also has "
+				   "raw access to that file", path);
 	argv_add(has_header ? &granting->headers : &granting->bytes, path);
 	return 0;
 }
@@ -53,8 +54,9 @@ static int check_named(struct judge *judge, const char *image, const char *path,
 	_cleanup_(freep) char *real = strstr(path, "/../") ? admission_resolve(path) : NULL;
 
 	if (admission_made_as(judge, path) || !admission_may_use(judge, use, real ?: path))
-		return backup_fail(why, -EINVAL, "%s takes data from %s, which is not on a volume "
-				   "for VMs, or is another disk's", image, path);
+		return backup_fail(why, -EINVAL,
+				   "%s reads data from %s, which is not on a volume for VMs, or "
+				   "belongs to another disk", image, path);
 	return 0;
 }
 
@@ -69,7 +71,8 @@ static int check_image(struct granting *granting, const char *path, const char *
 	if (r < 0 || is_raw)
 		return r;
 	if (depth == CHAIN_MAX)
-		return backup_fail(why, -EINVAL, "it is a chain of more than %d images", CHAIN_MAX);
+		return backup_fail(why, -EINVAL,
+				   "its backing chain has more than %d images", CHAIN_MAX);
 	if (image_names_read(path, format, &names, &said) < 0)
 		return backup_fail(why, -EINVAL, "%s: %s", path, buf_str(&said));
 	for (size_t i = 0; r == 0 && i < names.data.count; i++) {
@@ -91,13 +94,14 @@ static int check_file(struct granting *granting, const struct claim *claim, stru
 	const char *made_as = admission_made_as(granting->judge, claim->name);
 
 	if (made_as && strcmp(made_as, claim->scope) != 0)
-		return backup_fail(why, -EINVAL, "the copy %s is %s, and would be opened as %s",
+		return backup_fail(why, -EINVAL,
+				   "the copy %s has the format %s, but would be opened as %s",
 				   claim->name, made_as, claim->scope);
 	if (made_as)
 		return 0;
 	if (strcmp(claim->scope, "raw") != 0 && access(claim->name, F_OK) < 0 && errno == ENOENT) {
-		ctl_say("Warning: %s is not there, so the files that its header names are not "
-			"checked.", claim->name);
+		ctl_say("Warning: %s does not exist, so the files that its header refers to cannot "
+			"be checked.", claim->name);
 		return note_use(granting, claim->name, true, claim->is_written, why);
 	}
 	return check_image(granting, claim->name, claim->scope, claim->is_written, 0, why);
@@ -149,8 +153,9 @@ static int check_claim(struct granting *granting, const struct claim *claim, str
 	case CLAIM_FILE:
 		return check_file(granting, claim, why);
 	case CLAIM_SECRET:
-		return backup_fail(why, -EPERM, "it uses libvirt's secret %s%s%s, which may be "
-				   "another VM's", claim->name, *claim->scope ? " for " : "",
+		return backup_fail(why, -EPERM,
+				   "it uses the libvirt secret %s%s%s, which may belong to another "
+				   "VM", claim->name, *claim->scope ? " for " : "",
 				   claim->scope);
 	case CLAIM_SERVER:
 		return admission_is_node(granting->judge->import, claim->name)
@@ -169,14 +174,14 @@ static struct ctl_error claim_refusal(const struct admission *admission, const s
 	_cleanup_(freep) char *way = NULL, *text = NULL, *clean = NULL;
 
 	if (admission->origin != ADMISSION_PEER)
-		way = mem_strdup("If you know that the VM may have that, repeat the command with "
-				 "--trust");
+		way = mem_strdup("If you are sure that the VM should have this access, repeat the "
+				 "command with --trust");
 	else if (claim->kind == CLAIM_SECRET)
-		way = mem_printf("To give it to this VM, define the secret on each node of the "
+		way = mem_printf("To let this VM use the secret, define it on each node of the "
 				 "receiving site with <description>for VM %s</description>, and "
-				 "name it by its UUID", admission->uuid);
+				 "refer to it by its UUID", admission->uuid);
 	else
-		way = mem_strdup("A VM of a peer cannot have that");
+		way = mem_strdup("This is not allowed for a peer's VM");
 	text = mem_printf("%s is refused: %s. %s", claim->holder, why, way);
 	clean = table_clean(text);
 	return ctl_error_make(EXIT_FAILED, "invalid", "%s", clean);

@@ -31,8 +31,8 @@ static bool is_left(const struct import *import, const struct import_nic *nic)
 		return !import_knows_nodes(import) ||
 		       import_has_network(import, nic->kind, nic->source);
 	if (*nic->source)
-		ctl_say("- a network card of it hangs on %s, as that host calls one of its own: "
-			"--network BRIDGE puts it on a bridge of the nodes",
+		ctl_say("- one of its network cards is attached to %s, a name specific to the "
+			"source host: use --network BRIDGE to attach it to a bridge on the nodes",
 			nic->source);
 	return true;
 }
@@ -45,11 +45,12 @@ static bool place_nic(const struct import *import, const struct import_nic *nic,
 	if (!import_find_bridge(import, nic->source, nic->trunk, &bridge, ret_error))
 		return false;
 	if (bridge)
-		ctl_say("- its network card on the %s '%s' of that host is on the bridge %s",
+		ctl_say("- its network card on the source host's %s '%s' is now attached to bridge "
+			"%s",
 			nic->kind, nic->source, bridge);
 	else
-		ctl_say("- its network card on the %s '%s' of that host is left out: no node has a "
-			"bridge for guests. %s; then clusterctl vm nic add gives it one",
+		ctl_say("- its network card on the source host's %s '%s' is left out: no node has "
+			"a bridge for guests. %s; then add a card with clusterctl vm nic add",
 			nic->kind, nic->source, import_bridge_page);
 	*ret_bridge = bridge;
 	return true;
@@ -128,10 +129,11 @@ static bool is_intended(const struct import *import, const struct foreign *forei
 			     &unknown);
 	if (!unknown.len || cli_has(import->call, "yes"))
 		return true;
-	ctl_say("It names files of this machine that may not be its own, and would get a copy: %s",
+	ctl_say("The definition refers to files on this machine that may not belong to the VM, "
+		"which would get a copy of them: %s",
 		buf_str(&unknown));
 	return cli_has(import->call, "print") ||
-	       (confirm_can_ask("--yes") && confirm_ask("Copy that into the guest?", NULL));
+	       (confirm_can_ask("--yes") && confirm_ask("Copy these files into the guest?", NULL));
 }
 
 static bool copy_disk(struct import *import, const struct foreign *foreign,
@@ -163,7 +165,7 @@ static bool copy_disks(struct import *import, struct foreign *foreign, const cha
 	while (domain_import_stray_disk(foreign, &import->home, &at, &disk)) {
 		if (!import->volume || !*disk.path)
 			buf_printf(&strays, "%s%s (%s)", strays.len ? ", " : "", disk.target,
-				   *disk.path ? disk.path : "in a storage pool of that host");
+				   *disk.path ? disk.path : "in a storage pool of the source host");
 		else if (!copy_disk(import, foreign, &disk, format, ret_error))
 			return false;
 	}
@@ -172,11 +174,11 @@ static bool copy_disks(struct import *import, struct foreign *foreign, const cha
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "invalid",
 		import->volume
-			? "%s: write its path into the definition, as <source file='...'/> "
-			  "(there, virsh vol-path --pool POOL VOLUME tells it)"
-			: "on no volume of the cluster lies %s: --copy-disks VOLUME copies "
-			  "it there, if it is here; what every node reaches as it is, vm add "
-			  "takes",
+			? "%s: put the disk's path in the definition as <source file='...'/> (to "
+			  "find it, run virsh vol-path --pool POOL VOLUME on the source host)"
+			: "these disks are not on a cluster volume: %s. If they are on this node, "
+			  "copy them with --copy-disks VOLUME; if every node can already reach "
+			  "them, use vm add",
 		buf_str(&strays));
 	return false;
 }
@@ -241,8 +243,8 @@ static bool find_place(struct import *import, const struct foreign *foreign, con
 	if (import->volume)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the variables of its UEFI firmware lie on no volume of the "
-				    "cluster%s%s: --copy-disks VOLUME puts them there",
+				    "the VM's UEFI variables are not on a cluster volume%s%s: use "
+				    "--copy-disks VOLUME to put them on one",
 				    *stray ? ": " : "", stray);
 	return false;
 }
@@ -250,10 +252,11 @@ static bool find_place(struct import *import, const struct foreign *foreign, con
 void import_say_firmware(const char *missing, bool has_variables)
 {
 	if (*missing)
-		ctl_say("- its firmware %s is not here: it gets that of each node", missing);
+		ctl_say("- its firmware %s is not installed here: the VM will use each node's own "
+			"firmware", missing);
 	if (!has_variables)
-		ctl_say("- the variables of its UEFI firmware stay on that host: if it does not "
-			"find its system, choose the boot loader once in the firmware's menu");
+		ctl_say("- its UEFI variables stay on the source host: if the VM does not boot, "
+			"select the boot loader once in the firmware menu");
 }
 
 /*
@@ -341,12 +344,12 @@ static bool libvirt_reads(const struct import *import, struct ctl_error *ret_err
 	if (!objection)
 		return true;
 	if (cli_has(import->call, "stopped") || cli_has(import->call, "print")) {
-		ctl_say("Warning: libvirt here does not take the definition: %s", objection);
+		ctl_say("Warning: libvirt on this node rejects the definition: %s", objection);
 		return true;
 	}
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "libvirt here does not take the definition (%s): change that "
-				    "in the file, or import it with --stopped", objection);
+				    "libvirt on this node rejects the definition (%s): fix the "
+				    "file, or import it with --stopped", objection);
 	return false;
 }
 
@@ -361,9 +364,9 @@ bool import_can_start(const struct import *import, const struct foreign *foreign
 
 	if (*kernel && !is_here(kernel))
 		buf_printf(&why,
-			   "it starts the kernel %s of that host: put that and its <initrd> on a "
-			   "volume and write their paths, or take them out with <cmdline> if its "
-			   "disk has a boot loader",
+			   "the VM boots the kernel %s from the source host: put the kernel and "
+			   "its <initrd> on a volume and update their paths, or remove them and "
+			   "<cmdline> if the disk has a boot loader",
 			   kernel);
 	else if (domain_import_check(foreign, &import->home, &why) == 0)
 		return true;
@@ -451,8 +454,8 @@ int import_definition(struct import *import, const char *path, const char *xml)
 		bool several = end && strstr(end, "<domain");
 
 		error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
-				       several ? "several definitions are in it: import each "
-						 "from a file of its own"
+				       several ? "the file contains several definitions: import "
+						 "each from a separate file"
 					       : why);
 		return ctl_fail(import->ctl, &error);
 	}

@@ -61,7 +61,7 @@ static int show_domains(struct ctl *ctl, const char *node, json_t *domains)
 	if (ctl->json)
 		return ctl_print_json(domains);
 	if (json_array_size(domains) == 0) {
-		ctl_say("libvirt on %s has no domain that is not the cluster's", node);
+		ctl_say("libvirt on %s has no domains other than the cluster's VMs", node);
 		json_decref(domains);
 		return EXIT_OK;
 	}
@@ -114,14 +114,14 @@ static bool check_options(const struct adoption *adoption, struct ctl_error *ret
 
 	if (runs && cli_has(adoption->import->call, "stopped"))
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "%s runs on %s, and goes on running: leave out "
-					    "--stopped, and stop it afterwards",
+					    "%s is running on %s, and an import leaves it running: "
+					    "omit --stopped, and stop the VM afterwards",
 					    adoption->name, adoption->node);
 	else if (field_true(adoption->domain, "saved"))
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 					    "libvirt on %s has saved the memory of %s, which would "
-					    "be lost: virsh start lets it go on there, then import "
-					    "it again",
+					    "be lost: resume the domain there with virsh start, "
+					    "then import it again",
 					    adoption->node, adoption->name);
 	else
 		return true;
@@ -154,17 +154,17 @@ static bool check_tpm(const struct adoption *adoption, const char *xml, struct c
 	else if (domain_import_loses_tpm(foreign))
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"%s has a TPM, and libvirt removes what that holds as soon as a guest of "
-			"the cluster stops: shut it down, write persistent_state='yes' into the "
-			"<backend> of its <tpm> with virsh edit, start it, and import it then",
+			"%s has a TPM whose state libvirt would delete when it stops as a cluster "
+			"VM: shut it down, add persistent_state='yes' to the <backend> of its "
+			"<tpm> with virsh edit, start it, and then import it",
 			adoption->name);
 	else if (strstr(xml, "<tpm") && field_is(adoption->domain, "state", "off") &&
 		 !is_bound(adoption->import->call))
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"%s has a TPM whose state only %s has, and would get an empty one on "
-			"another node: start it, and import it then, or use --set owners=%s until "
-			"it has run",
+			"the TPM state of %s exists only on %s, so it would get an empty TPM on "
+			"another node: start it before you import it, or use --set owners=%s until "
+			"it has run once",
 			adoption->name, adoption->node, adoption->node);
 	else
 		return true;
@@ -181,7 +181,7 @@ static bool find_domain(struct adoption *adoption, const char *name, struct ctl_
 		*ret_error =
 			ctl_error_make(EXIT_NO_SUCH, "no-such",
 				       "libvirt on %s has no domain '%s'; clusterctl vm import "
-				       "--from %s lists them",
+				       "--from %s lists its domains",
 				       adoption->node, name, adoption->node);
 	else if (r < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready", "libvirt on %s: %s",
@@ -203,8 +203,9 @@ static bool adoption_check_name(const struct adoption *adoption, struct ctl_erro
 		return true;
 	like = import_name_like(adoption->name);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the name '%s' is not good here, and a guest that runs keeps "
-				    "its name: on %s, %svirsh domrename '%s' %s%s, and import that",
+				    "'%s' is not a valid VM name, and the import cannot rename a "
+				    "domain: on %s, %srun virsh domrename '%s' %s%s, and import it "
+				    "under the new name",
 				    adoption->name, adoption->node,
 				    runs ? "shut it down, " : "", adoption->name,
 				    *like ? like : "NAME", runs ? ", start it" : "");
@@ -221,8 +222,8 @@ static bool set_autostart(const struct adoption *adoption, bool on, struct ctl_e
 	    host_set_autostart(adoption->host, adoption->uuid, on, &why) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-				    "libvirt on %s would go on starting %s at boot, so it is not "
-				    "taken: %s",
+				    "libvirt on %s would keep starting %s at boot, so it was not "
+				    "imported: %s",
 				    adoption->node, adoption->name, buf_str(&why));
 	return false;
 }
@@ -236,17 +237,18 @@ static int adoption_undefine(const struct adoption *adoption, int exit)
 	if (!field_true(adoption->domain, "persistent"))
 		return exit;
 	if (host_undefine(adoption->host, adoption->uuid, &why) < 0) {
-		ctl_say("libvirt on %s keeps its own definition of %s (%s): remove it, or nobody "
-			"but clusterd keeps it from being started twice: virsh undefine %s "
-			"--keep-nvram --keep-tpm",
+		ctl_say("libvirt on %s still has its own definition of %s (%s), so only clusterd "
+			"prevents the VM from being started twice. Remove that definition: virsh "
+			"undefine %s --keep-nvram --keep-tpm",
 			adoption->node, adoption->name, buf_str(&why), adoption->name);
 		return exit == EXIT_OK ? EXIT_FAILED : exit;
 	}
-	ctl_say("libvirt on %s has forgotten %s: only the cluster starts it now", adoption->node,
+	ctl_say("libvirt on %s no longer has its own definition of %s: only the cluster starts it "
+		"now", adoption->node,
 		adoption->name);
 	if (snapshots > 0)
-		ctl_say("It had %" JSON_INTEGER_FORMAT " snapshots; they stay in its images, and "
-			"qemu-img snapshot -l lists them",
+		ctl_say("The domain had %" JSON_INTEGER_FORMAT " snapshots; they remain in its "
+			"images, and qemu-img snapshot -l lists them",
 			snapshots);
 	return exit;
 }
@@ -281,8 +283,8 @@ static int adoption_add_vm(struct adoption *adoption)
 	if (error.text || !check_tpm(adoption, found, &error))
 		return ctl_fail(import->ctl, &error);
 	if (strstr(found, "<tpm") && !field_is(adoption->domain, "state", "off"))
-		ctl_say("Warning: until its next start only its node has what its TPM holds, so it "
-			"does not fail over.");
+		ctl_say("Warning: until the VM's next start, its TPM state exists only on its "
+			"current node, so it cannot fail over.");
 	xml = as_it_runs(adoption, found);
 	if (cli_has(import->call, "print")) {
 		import->name = adoption->name;
@@ -296,7 +298,8 @@ static int adoption_add_vm(struct adoption *adoption)
 		return adoption_undefine(adoption, exit);
 	/* Without an answer the cluster may have it: then only the cluster may start it. */
 	if (exit != EXIT_UNKNOWN && !set_autostart(adoption, true, &ignored)) {
-		ctl_say("%s is not started at boot any more: virsh autostart %s", adoption->name,
+		ctl_say("%s no longer starts at boot: to enable that again, run virsh autostart %s",
+			adoption->name,
 			adoption->name);
 		ctl_error_free(&ignored);
 	}
@@ -318,7 +321,7 @@ static int adoption_run(struct adoption *adoption, const char *name)
 	json_decref(vms);
 	if (!ours)
 		return adoption_add_vm(adoption);
-	ctl_say("%s is the cluster's already", adoption->name);
+	ctl_say("%s already belongs to the cluster", adoption->name);
 	return set_autostart(adoption, false, &error) ? adoption_undefine(adoption, EXIT_OK)
 						      : ctl_fail(ctl, &error);
 }
@@ -333,7 +336,8 @@ static bool open_host(struct adoption *adoption, struct ctl_error *ret_error)
 
 	if (!ctl_node_id(import->nodes, adoption->node)) {
 		*ret_error = ctl_error_no_such(
-			adoption->node, "there is no node '%s'; clusterctl node list shows all",
+			adoption->node,
+			"there is no node '%s'; clusterctl node list shows all nodes",
 			adoption->node);
 		return false;
 	}
@@ -356,7 +360,8 @@ int import_domain(struct import *import)
 	int exit;
 
 	if (cli_word(import->call, 1)) {
-		error = ctl_error_make(EXIT_USAGE, "invalid", "one domain at a time, not '%s' too",
+		error = ctl_error_make(EXIT_USAGE, "invalid",
+				       "unexpected argument '%s': import one domain at a time",
 				       cli_word(import->call, 1));
 		return ctl_fail(import->ctl, &error);
 	}

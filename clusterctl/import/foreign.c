@@ -69,10 +69,11 @@ static void explain_pieces(const struct reading *reading, const char *file,
 	bool is_packed = reading->brought == BROUGHT_OVA;
 
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "its disk %s is in several pieces: %sjoin them there (cat "
+				    "disk %s is split into several files: %sjoin the files (cat "
 				    "'%s'.0* >'%s'), and import %s",
-				    name, is_packed ? "unpack it with tar -xf, " : "", name, name,
-				    is_packed ? "the .ovf beside them" : "it again");
+				    name, is_packed ? "unpack the archive with tar -xf, "
+						    : "", name, name,
+				    is_packed ? "the unpacked .ovf file" : "the VM again");
 }
 
 /* False with an error if there is no use in looking for the others. */
@@ -86,8 +87,8 @@ static bool description_find_disk(struct reading *reading, size_t i, struct buf 
 	/* Also if a file of the disk's own name lies there: it may be these, joined. */
 	if (import_files_has_snapshots(reading->path, ova, disk->file, disk->chunk_bytes)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "its disk %s has snapshots: delete them there, and "
-					    "export it again, into an empty directory",
+					    "disk %s has snapshots: delete them on the source "
+					    "host, and export the VM again into an empty directory",
 					    disk->file);
 		return false;
 	}
@@ -107,12 +108,12 @@ static void explain_missing(const struct reading *reading, const struct buf *mis
 
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "invalid",
-		"%s does not have its disks %s it: %s; bring them%s, or name them behind it, in "
-		"this order",
+		"the disks of %s were not found %s it: %s; copy them here%s, or list them after it "
+		"on the command line, in this order",
 		reading->path, where, buf_str(missing),
 		reading->brought == BROUGHT_PROXMOX
-			? " (there, pvesm path STORAGE:NAME tells where one is, and qemu-img "
-			  "convert -O qcow2 makes a file of a device)"
+			? " (on the source host, pvesm path STORAGE:NAME shows a disk's path, and "
+			  "qemu-img convert -O qcow2 converts a device to a file)"
 			: "");
 }
 
@@ -127,8 +128,8 @@ static bool take_named(struct reading *reading, struct ctl_error *ret_error)
 	if (n == reading->described.disks_n && !cli_word(call, n + 1))
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "%s tells of %zu disks: name as many behind it, or none if "
-				    "they lie beside it",
+				    "%s describes %zu disks: list that many after it on the "
+				    "command line, or none if they are in the same directory",
 				    reading->path, reading->described.disks_n);
 	return false;
 }
@@ -146,8 +147,9 @@ static bool disks_are_distinct(const struct reading *reading, struct ctl_error *
 				continue;
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "invalid",
-				"its disks %s (%s) and %s (%s) would both be copied from %s: bring "
-				"each of them, and name all disks behind %s, in its order",
+				"disks %s (%s) and %s (%s) would both be copied from %s: provide a "
+				"file for each, and list all disks after %s, in the order used in "
+				"that file",
 				disks[j].label, disks[j].file, disks[i].label, disks[i].file,
 				files[i].path, reading->path);
 			return false;
@@ -160,7 +162,7 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 	_cleanup_(buf_free) struct buf missing = { 0 };
 
 	if (reading->described.disks_n == 0) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s tells of no disk",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s does not describe any disk",
 					    reading->path);
 		return false;
 	}
@@ -170,8 +172,8 @@ static bool find_disks(struct reading *reading, struct ctl_error *ret_error)
 		if (reading->described.disks[i].packed) {
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "invalid",
-				"its disk %s is compressed: unpack it with gunzip, and name the "
-				"disks behind %s",
+				"disk %s is compressed: unpack it with gunzip, and list the disks "
+				"after %s on the command line",
 				reading->described.disks[i].file, reading->path);
 			return false;
 		}
@@ -215,18 +217,20 @@ bool import_find_bridges(const struct import *import, struct import_told *told,
 		if (!bridge && !import_find_bridge(import, nic->network, odd, &bridge, ret_error))
 			return false;
 		if (bridge && strcmp(bridge, nic->network) != 0)
-			ctl_say("- its network card on '%s' is on %s here", nic->network, bridge);
+			ctl_say("- its network card on '%s' is now attached to %s",
+				nic->network, bridge);
 		if (!bridge)
 			ctl_say("- its network card on '%s' is left out: no node has a bridge for "
 				"guests",
 				nic->network);
 		else if (nic->unplugged)
-			ctl_say("- its network card on '%s' has its cable out, as it had there: "
-				"<link state='up'/> in clusterctl vm edit plugs it in",
+			ctl_say("- its network card on '%s' is disconnected, as on the source "
+				"host: to connect it, set <link state='up'/> with clusterctl vm "
+				"edit",
 				nic->network);
 		if (bridge && *odd)
-			ctl_say("- the tag %s of its network card on '%s' is left out: it is no "
-				"VLAN from 1 to %d", odd, nic->network, VLAN_MAX);
+			ctl_say("- the tag %s of its network card on '%s' is left out: it is not a "
+				"VLAN ID from 1 to %d", odd, nic->network, VLAN_MAX);
 		else if (bridge && vlan)
 			import_say_vlan(import, bridge, (uint32_t)vlan);
 		told->bridges[i] = bridge;
@@ -289,13 +293,13 @@ static bool entry_check(const struct reading *reading, const struct ovf_manifest
 
 	if (!entry->file.path && entry_is_lost_piece(reading, entry)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "%s is missing, a piece of a disk that %s lists: bring "
-					    "it again",
+					    "%s, a part of a disk listed in %s, is missing: copy "
+					    "it from the source again",
 					    entry->name, manifest->name);
 		return false;
 	}
 	if (!entry->file.path) {
-		ctl_say("- %s, which its manifest lists, is not here", entry->name);
+		ctl_say("- %s is listed in the manifest, but is missing", entry->name);
 		return true;
 	}
 	ctl_say("Checking %s (%s)", entry->name, text_format_bytes(size, entry->bytes));
@@ -305,8 +309,8 @@ static bool entry_check(const struct reading *reading, const struct ovf_manifest
 	if (r == -EBADMSG)
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"%s does not have the checksum that %s gives: bring it again; if it was "
-			"changed on purpose, %sremove its line there%s",
+			"%s does not match its checksum in %s: copy it again; if it was changed on "
+			"purpose, %sremove its line from the manifest%s",
 			entry->name, manifest->name,
 			archive_of(reading) ? "unpack the archive with tar -xf, " : "",
 			archive_of(reading) ? ", and import the .ovf" : "");
@@ -319,8 +323,8 @@ static bool entry_check(const struct reading *reading, const struct ovf_manifest
 static void say_unchecked(const struct reading *reading, const struct ovf_manifest *manifest)
 {
 	if (manifest->unread_n)
-		ctl_say("Warning: %s has lines that are no checksum by SHA1, SHA256 or SHA512: %zu "
-			"left out.",
+		ctl_say("Warning: %s has lines that are not SHA1, SHA256 or SHA512 checksums: %zu "
+			"skipped.",
 			manifest->name, manifest->unread_n);
 	for (size_t i = 0; i < reading->described.disks_n; i++) {
 		bool is_listed = false;
@@ -329,8 +333,8 @@ static void say_unchecked(const struct reading *reading, const struct ovf_manife
 			is_listed = is_same_file(&manifest->entries[j].file,
 						 &reading->told.disks[i]);
 		if (!is_listed || reading->described.disks[i].packed)
-			ctl_say("Warning: the file for its disk %s is not checked: %s has no "
-				"checksum of it.",
+			ctl_say("Warning: the file for disk %s was not verified: %s has no "
+				"checksum for it.",
 				reading->described.disks[i].file, manifest->name);
 	}
 }

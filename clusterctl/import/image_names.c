@@ -103,7 +103,7 @@ static int take_backing(const char *image, const char *name, struct image_names 
 	_cleanup_(freep) struct head *head = mem_new(struct head);
 
 	if (name[strcspn(name, ":/")] == ':')
-		return backup_fail(why, -EINVAL, "its backing file is no plain path, but %.200s",
+		return backup_fail(why, -EINVAL, "its backing file is not a plain path: %.200s",
 				   name);
 	names->backing = *name == '/' ? mem_strdup(name)
 				      : mem_printf("%.*s/%s", (int)(strrchr(image, '/') - image),
@@ -111,8 +111,9 @@ static int take_backing(const char *image, const char *name, struct image_names 
 	if (names->backing_format)
 		return 0;
 	if (head_read(names->backing, head) < 0 || !head_is_qcow2(head))
-		return backup_fail(why, -EINVAL, "it does not state the format of its backing file "
-				   "%.200s, which qemu-img rebase -u -F sets", name);
+		return backup_fail(why, -EINVAL,
+				   "it does not state the format of its backing file %.200s; set "
+				   "it with qemu-img rebase -u -F", name);
 	names->backing_format = mem_strdup("qcow2");
 	return 0;
 }
@@ -123,11 +124,12 @@ static int names_of_qcow2(const char *path, const struct head *head, struct imag
 	_cleanup_(freep) char *backing = NULL, *data = NULL;
 
 	if (!head_is_qcow2(head) || !head_names(head, &backing, &names->backing_format, &data))
-		return backup_fail(why, -EINVAL, "it has no regular qcow2 header");
+		return backup_fail(why, -EINVAL, "it has no valid qcow2 header");
 	/* QEMU starts a relative name at /, and libvirt 11 at the image. */
 	if (data && *data != '/')
-		return backup_fail(why, -EINVAL, "its data file %.200s has no absolute path, which "
-				   "qemu-img amend sets", data);
+		return backup_fail(why, -EINVAL,
+				   "the path of its data file %.200s is not absolute; change it "
+				   "with qemu-img amend", data);
 	if (data)
 		argv_add(&names->data, data);
 	return backing ? take_backing(path, backing, names, why) : 0;
@@ -142,12 +144,13 @@ static int names_of_other(const char *path, const char *format, const struct hea
 	struct stat st;
 
 	if (lstat(path, &st) < 0 || !S_ISREG(st.st_mode))
-		return backup_fail(why, -EINVAL, "a %s image must be a plain file", format);
+		return backup_fail(why, -EINVAL, "a %s image must be a regular file", format);
 	if (image_read(path, format, &image, why) < 0)
 		return -EINVAL;
 	if (image.backing || memmem(head->data, head->size, parent, strlen(parent)))
-		return backup_fail(why, -EINVAL, "it is a %s image with a backing file, which "
-				   "qemu-img convert merges into it", format);
+		return backup_fail(why, -EINVAL,
+				   "it is a %s image with a backing file; merge the two with "
+				   "qemu-img convert", format);
 	for (size_t i = 0; i < image.parts_n; i++)
 		argv_add(&names->data, image.parts[i]);
 	return 0;

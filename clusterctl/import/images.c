@@ -44,12 +44,13 @@ static bool guest_read_size(const struct import *import, const struct import_tol
 	spec->cores = told && !vcpus ? told->described->cores : 0;
 	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib)) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--memory is a size like 4G or 512M, not '%s'", memory);
+					    "--memory must be a size like 4G or 512M, not '%s'",
+					    memory);
 		return false;
 	}
 	if (vcpus && text_parse_uint(vcpus, 1, VCPUS_MAX, &n) < 0) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--vcpus is a number from 1 on, not '%s'", vcpus);
+					    "--vcpus must be a positive number, not '%s'", vcpus);
 		return false;
 	}
 	spec->vcpus = (uint32_t)n;
@@ -69,8 +70,8 @@ static bool guest_read_name(struct import *import, const struct import_told *tol
 					    cli_word(import->call, 0), strerror(errno));
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "disk images do not say what the VM is called: --name "
-					    "NAME");
+					    "disk images do not contain a VM name: specify one "
+					    "with --name NAME");
 	return false;
 }
 
@@ -113,7 +114,7 @@ static bool read_images(struct import *import, struct vm_template *spec, const c
 
 		if (n == FRESH_DISKS_MAX) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "limit",
-						    "a VM is made of at most %d images",
+						    "a VM can be created from at most %d images",
 						    FRESH_DISKS_MAX);
 			return false;
 		}
@@ -140,8 +141,8 @@ static bool look_at_disk(const struct import *import, const char *firmware, stru
 	ret->uefi = firmware ? strcmp(firmware, "uefi") == 0
 			     : image_wants_uefi(head.data, head.len);
 	if (!firmware)
-		ctl_say("It boots by %s, as its first disk is made for; --firmware %s has it "
-			"otherwise",
+		ctl_say("The VM boots with %s, to match its first disk; use --firmware %s to "
+			"override this",
 			ret->uefi ? "UEFI" : "BIOS", ret->uefi ? "bios" : "uefi");
 	return true;
 }
@@ -211,7 +212,8 @@ static bool take_definition(struct import *import, const char *directory,
 	if (arguments_read_text(path, DOMAIN_XML_MAX, &xml) < 0 ||
 	    domain_import_read(buf_str(&xml), xml.len, &foreign, why, sizeof(why)) < 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the definition that %s made: %s", virt_v2v, why);
+					    "cannot use the definition that %s created: %s",
+					    virt_v2v, why);
 		return false;
 	}
 	if (spec->uuid)
@@ -273,7 +275,7 @@ static bool lay_over(struct import *import, const char *directory, struct ctl_er
 		if (r == 0)
 			continue;
 		why = subprocess_why(&tool, r);
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not imported: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot import %s: %s",
 					    copy->image.path, why);
 		return false;
 	}
@@ -316,9 +318,10 @@ static bool convert_guest(struct import *import, const char *directory, struct c
 	if (r == 0)
 		return take_definition(import, directory, ret_error);
 	why = subprocess_why(&tool, r);
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not imported: %s%s",
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot import %s: %s%s",
 				    import->name, why,
-				    r == -EINTR ? "" : "; --bus sata imports it as it is");
+				    r == -EINTR ? "" : "; use --bus sata to import the guest "
+						       "without conversion");
 	return false;
 }
 
@@ -331,13 +334,16 @@ static bool is_converted(const struct v2v_guest *guest)
 	bool able = !v2v_lacks(guest, &lacking);
 
 	if (able)
-		ctl_say("%s gives the guest its virtio drivers; --bus sata leaves it as it is",
+		ctl_say("%s installs virtio drivers in the guest; use --bus sata to leave the "
+			"guest unchanged",
 			virt_v2v);
 	else
-		ctl_say("Its disks are on SATA, where every system starts. Virtio is faster, and "
-			"%s would give it the drivers, but that takes what is not here: %s%s",
+		ctl_say("The VM's disks use SATA, which every operating system can boot from. "
+			"Virtio is faster, and %s could install the drivers, but this node lacks: "
+			"%s%s",
 			virt_v2v, buf_str(&lacking),
-			guest->windows ? "" : ". Most Linux guests have them: --bus virtio");
+			guest->windows ? "" : ". Most Linux guests already have the drivers: use "
+					      "--bus virtio");
 	return able;
 }
 
@@ -362,8 +368,8 @@ static bool take_identity(struct guest *guest, const struct import_told *told,
 		nic->mac = guest->macs[i];
 	}
 	if (!*told->described->uuid)
-		ctl_say("- the uuid of its machine is not told: it gets a new one, and licences, "
-			"as that of Windows, may have to be activated again");
+		ctl_say("- its machine UUID is unknown, so it gets a new one: Windows and other "
+			"licensed software may have to be activated again");
 	else if (identity_keeps_uuid(import->vms, told->described->uuid))
 		guest->spec.uuid = told->described->uuid;
 	return true;
@@ -374,11 +380,12 @@ static void say_no_nic(const struct import *import)
 	_cleanup_(freep) char *bridges = import_bridges(import);
 
 	if (*bridges)
-		ctl_say("It gets no network card: --network BRIDGE gives it one; there is %s",
+		ctl_say("The VM gets no network card: add one with --network BRIDGE; available "
+			"bridges: %s",
 			bridges);
 	else
-		ctl_say("It gets no network card: no node has a bridge for guests. %s; then "
-			"clusterctl vm nic add %s bridge=BRIDGE",
+		ctl_say("The VM gets no network card: no node has a bridge for guests. %s; then "
+			"run clusterctl vm nic add %s bridge=BRIDGE",
 			import_bridge_page, import->name);
 }
 
@@ -454,8 +461,8 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	if (bus || guest->spec.buses[0])
 		return true;
 	if (import->bring)
-		ctl_say("Its disks are on SATA, where every system starts; --bus virtio is faster, "
-			"if the guest has the drivers");
+		ctl_say("The VM's disks use SATA, which every operating system can boot from; "
+			"--bus virtio is faster if the guest has the drivers");
 	else if (is_converted(&found))
 		import->convert = convert_guest;
 	return true;

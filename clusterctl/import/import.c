@@ -34,7 +34,7 @@ enum { ASCII_PER_BYTE = 4 }; /* the two bytes of ½ become " 1/2 " */
 /* For the judgement alone: the cluster gives a definition without a uuid one of its own. */
 #define SOME_UUID "00000000-0000-4000-8000-000000000000"
 
-const char import_bridge_page[] = "first-cluster.md, A bridge for guests, tells how one is made";
+const char import_bridge_page[] = "To create one, see 'A bridge for guests' in first-cluster.md";
 
 /* ---- where to ---- */
 
@@ -154,20 +154,23 @@ bool import_choose_volume(struct import *import, const char *name, struct ctl_er
 		}
 	if (import->volume && !has_files)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the volume %s has no files, which an import is made "
-					    "of: choose one of another kind", name);
+					    "volume %s cannot hold files, which an import needs: "
+					    "choose another type of volume", name);
 	if (import->volume)
 		return has_files;
 	if (n == 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "the cluster has no volume that the disks could go to: "
-					    "clusterctl volume add adds one");
+					    "the cluster has no volume that can hold the disks: "
+					    "add one with clusterctl volume add");
 	else if (name)
-		*ret_error = ctl_error_no_such(name, "there is no volume '%s'; there is %s", name,
+		*ret_error = ctl_error_no_such(name,
+					       "there is no volume '%s'; available volumes: %s",
+					       name,
 					       names);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "say with --volume where the disks go to: %s", names);
+					    "choose a volume for the disks with --volume: %s",
+					    names);
 	return false;
 }
 
@@ -268,13 +271,15 @@ bool import_check_bridge(const struct import *import, const char *bridge,
 	if (!somewhere) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "no node has a bridge '%s'%s%s", bridge,
-					    *bridges ? "; there is " : ", nor another one for "
-								       "guests: ",
+					    *bridges ? "; available bridges: "
+						     : ", or any other bridge for "
+					    "guests. ",
 					    *bridges ? bridges : import_bridge_page);
 		return false;
 	}
 	if (without.len)
-		ctl_say("Warning: there is no bridge %s on %s: it cannot run there until there is.",
+		ctl_say("Warning: there is no bridge %s on %s: the VM cannot run there until the "
+			"bridge exists.",
 			bridge, buf_str(&without));
 	return true;
 }
@@ -296,14 +301,15 @@ bool import_find_bridge(const struct import *import, const char *network, const 
 		return true;
 	if (found)
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "its network card on '%s' has the tag %s, and a card "
-					    "here is in one VLAN from 1 to 4094, or in none: say "
-					    "with --network BRIDGE where it goes without its tags",
+					    "the network card on '%s' has the tag %s, but only a "
+					    "single VLAN from 1 to 4094 is supported: use "
+					    "--network BRIDGE to attach the card without its tags",
 					    network, trunk);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "it has a network card on '%s', which no node has: say "
-					    "with --network BRIDGE where that is here; there is %s",
+					    "the VM has a network card on '%s', which no node has: "
+					    "choose a bridge for it with --network BRIDGE; "
+					    "available bridges: %s",
 					    network, names);
 	return false;
 }
@@ -318,16 +324,17 @@ void import_say_vlan(const struct import *import, const char *bridge, uint32_t v
 		filters |= node_has(node, "vlan_bridges", bridge);
 	ctl_say("- its network card on %s stays in VLAN %u", bridge, (unsigned)vlan);
 	if (!filters)
-		ctl_say("Warning: %s filters VLANs on no node, so the VM cannot start: switch that "
-			"on, or, if %s itself is in VLAN %u, take the tag off with clusterctl vm "
-			"nic set NAME vlan=none.", bridge, bridge, (unsigned)vlan);
+		ctl_say("Warning: VLAN filtering is not enabled for %s on any node, so the VM "
+			"cannot start: enable it, or, if %s itself is in VLAN %u, remove the tag "
+			"with clusterctl vm nic set NAME vlan=none.",
+			bridge, bridge, (unsigned)vlan);
 }
 
 void import_warn_of_joined(const char *one, const char *other, const char *bridge)
 {
-	ctl_say("Warning: its network cards were on different networks, such as '%s' and '%s', "
-		"and are both on %s now: clusterctl vm nic set NAME MAC bridge=BRIDGE parts them "
-		"again.", one, other, bridge);
+	ctl_say("Warning: network cards that were on different networks, such as '%s' and '%s', "
+		"are now both on %s: separate them with clusterctl vm nic set NAME MAC "
+		"bridge=BRIDGE.", one, other, bridge);
 }
 
 /* Nodes that have not reported yet are assumed to have KVM, as all but test clusters do. */
@@ -353,7 +360,8 @@ bool import_word(const struct import *import, const char *option, const char *on
 	const char *value = cli_value(import->call, option);
 
 	if (value && strcmp(value, one) != 0 && strcmp(value, other) != 0) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--%s is %s or %s, not '%s'",
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--%s must be %s or %s, not '%s'",
 					    option, one, other, value);
 		return false;
 	}
@@ -423,7 +431,7 @@ static bool note_copy(struct import *import, const char *what, const char *path,
 	ctl_say("%s: %s (%s, %s)%s%s", what, path,
 		strcmp(copy->image.format, "vpc") == 0 ? "vhd" : copy->image.format,
 		text_format_bytes(size, copy->image.size),
-		copy->image.backing ? ", with what it changes: " : "",
+		copy->image.backing ? ", with its backing file " : "",
 		copy->image.backing ? copy->image.backing : "");
 	/* An image can name any file beside it, and the guest gets the content. */
 	for (size_t i = 0; i < copy->image.parts_n; i++)
@@ -437,9 +445,9 @@ static bool can_copy(const struct import *import, const char *what, struct ctl_e
 {
 	if (import->copies_n < IMPORT_COPIES_MAX && text_valid_name(what, NAME_MAX_HERE))
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "a disk '%s' is not taken: %s", what,
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot use disk '%s': %s", what,
 				    import->copies_n == IMPORT_COPIES_MAX
-					    ? "there are too many"
+					    ? "there are too many disks"
 					    : "its target must be a name like vda");
 	return false;
 }
@@ -547,7 +555,7 @@ bool import_convert_image(const struct import *import, const struct import_copy 
 	if (r == 0)
 		return true;
 	why = subprocess_why(&tool, r);
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not %s: %s", copy->image.path,
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s was not %s: %s", copy->image.path,
 				    import->done, why);
 	return false;
 }
@@ -560,14 +568,14 @@ bool import_check_room(const struct import *import, uint64_t data, uint64_t full
 	text_format_bytes(there, free_bytes);
 	if (data > free_bytes) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
-					    "the disks take %s, and %s has %s left: make room, or "
-					    "choose another volume",
+					    "the disks need %s, but %s has only %s free: free up "
+					    "space, or choose another volume",
 					    text_format_bytes(wanted, data), import->volume, there);
 		return false;
 	}
 	if (full > free_bytes)
-		ctl_say("Warning: %s has %s left, and the disks can grow to %s: the guest stands "
-			"still when it is full.",
+		ctl_say("Warning: %s has %s free, but the disks can grow to %s: the guest will be "
+			"paused if the volume fills up.",
 			import->volume, there, text_format_bytes(wanted, full));
 	return true;
 }
@@ -640,10 +648,10 @@ static bool import_fill_staging(struct import *import, struct incoming *incoming
 		return false;
 	job_step(0, "flushing the copies to the volume");
 	if (subprocess_interrupted())
-		buf_append_str(&why, "it was interrupted");
+		buf_append_str(&why, "the command was interrupted");
 	else if (staging_land(incoming, &why) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not %s: %s", import->name,
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s was not %s: %s", import->name,
 				    import->done, buf_str(&why));
 	return false;
 }
@@ -684,8 +692,8 @@ static bool choose_seed_volume(struct import *import, struct ctl_error *ret_erro
 	import->joins = true;
 	if (!import->volume)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "--cloud-init puts a file beside a disk of the VM, and "
-					    "none of them is a file on a volume");
+					    "--cloud-init stores its seed next to one of the VM's "
+					    "disks, but none of them is a file on a volume");
 	return import->volume && import_choose_directory(import, ret_error);
 }
 
@@ -697,8 +705,8 @@ bool import_attach_seed(struct import *import, struct ctl_error *ret_error)
 		return true;
 	if (import->convert) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "--cloud-init is not for a guest that virt-v2v "
-					    "converts: leave it out, or say --bus");
+					    "--cloud-init cannot be used when virt-v2v converts "
+					    "the guest: omit it, or specify --bus");
 		return false;
 	}
 	if (!import->volume && !choose_seed_volume(import, ret_error))
@@ -735,12 +743,13 @@ static bool report_missing_package(const struct import *import, const char *what
 {
 	if (!cli_has(import->call, "stopped")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "%s: apt install %s on all nodes, or import it with "
-					    "--stopped",
+					    "%s: run apt install %s on all nodes, or import the VM "
+					    "with --stopped",
 					    what, packages);
 		return false;
 	}
-	ctl_say("Warning: %s, so it cannot start: apt install %s on all nodes.", what, packages);
+	ctl_say("Warning: %s, so the VM cannot start: run apt install %s on all nodes.",
+		what, packages);
 	return true;
 }
 
@@ -752,11 +761,12 @@ static bool check_firmware(const struct import *import, struct ctl_error *ret_er
 
 	if (uefi && all)
 		return report_missing_package(import,
-					      "it boots by UEFI, and no node has firmware for that",
+					      "the VM boots with UEFI, but no node has UEFI "
+					      "firmware",
 					      "ovmf", ret_error);
 	if (uefi && *without)
-		ctl_say("Warning: it boots by UEFI, and there is no firmware for that on %s: it "
-			"cannot run there until there is (apt install ovmf).",
+		ctl_say("Warning: the VM boots with UEFI, but there is no UEFI firmware on %s: it "
+			"cannot run there until you install it (apt install ovmf).",
 			without);
 	return true;
 }
@@ -767,7 +777,8 @@ static bool check_programs(const struct import *import, struct ctl_error *ret_er
 		return false;
 	return !strstr(import->xml, "<tpm") || subprocess_is_there("swtpm") ||
 	       report_missing_package(import,
-				      "it has a TPM, and the program that plays one is not here",
+				      "the VM has a TPM, but the TPM emulator is not installed on "
+				      "this node",
 				      "swtpm swtpm-tools", ret_error);
 }
 
@@ -835,8 +846,9 @@ bool import_name_fits(const char *name, struct ctl_error *ret_error)
 		return true;
 	like = import_name_like(name);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the name '%s' is not good here: use 1 to %d letters, digits, "
-				    "'.', '_' and '-', a letter or digit first: --name %s",
+				    "'%s' is not a valid VM name: use 1 to %d letters, digits, "
+				    "'.', '_' and '-', starting with a letter or digit, as in "
+				    "--name %s",
 				    name, WIRE_NAME_MAX, *like ? like : "NAME");
 	return false;
 }
@@ -849,12 +861,14 @@ char *import_choose_name(const struct import *import, const char *elsewhere,
 
 	if (!*name) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "it does not say what the VM is called: --name NAME");
+					    "the source does not contain a VM name: specify one "
+					    "with --name NAME");
 		return NULL;
 	}
 	if (asked || text_valid_name(name, WIRE_NAME_MAX) || !*like)
 		return import_name_fits(name, ret_error) ? mem_strdup(name) : NULL;
-	ctl_say("- its name '%s' is not good here: it is called %s, or what --name says", name,
+	ctl_say("- '%s' is not a valid VM name, so the VM is named %s; use --name to choose "
+		"another name", name,
 		like);
 	return steal_ptr(like);
 }
@@ -868,8 +882,8 @@ bool import_check_name(const struct import *import, struct ctl_error *ret_error)
 			   &vm, &error)) {
 		json_decref(vm);
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "there is a VM '%s' already: give this one another "
-					    "name (--name)",
+					    "a VM named '%s' already exists: choose another name "
+					    "with --name",
 					    import->name);
 		return false;
 	}
@@ -904,8 +918,8 @@ static int add_copied(struct import *import)
 	if (added)
 		unlink(path);
 	else
-		ctl_say("Its disks are there and whole, and need not be copied again: clusterctl "
-			"vm add %s",
+		ctl_say("The VM's disks are complete and do not need to be copied again: run "
+			"clusterctl vm add %s",
 			path);
 	return exit;
 }

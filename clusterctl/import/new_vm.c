@@ -73,10 +73,11 @@ static bool new_vm_read_size(const struct cli_call *call, struct vm_template *sp
 	spec->memory_mib = MEMORY_MIB;
 	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib))
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--memory is a size like 4G or 512M, not '%s'", memory);
+					    "--memory must be a size like 4G or 512M, not '%s'",
+					    memory);
 	else if (cpus && text_parse_uint(cpus, 1, CPUS_MAX, &n) < 0)
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--cpus is a number from 1 on, not '%s'", cpus);
+					    "--cpus must be a positive number, not '%s'", cpus);
 	else {
 		spec->vcpus = (uint32_t)n;
 		return true;
@@ -134,10 +135,10 @@ static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 	if (wanted && strcmp(wanted, "uefi") == 0 && !(able && has_disk)) {
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			able ? "UEFI keeps its variables beside a disk on a volume: give it one "
-			       "with --disk"
-			     : "not every node has UEFI firmware for guests: install it there (apt "
-			       "install ovmf, and restart libvirtd), or take --firmware bios");
+			able ? "UEFI variables are stored next to a disk on a volume: give the VM "
+			       "such a disk with --disk"
+			     : "not every node has UEFI firmware for guests: install it (apt "
+			       "install ovmf, then restart libvirtd), or use --firmware bios");
 		return false;
 	}
 	if (kept)
@@ -147,16 +148,17 @@ static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 					    "raw");
 	if (able && has_disk && !*ret && wanted && strcmp(wanted, "uefi") == 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "UEFI keeps its variables in a file, and no volume has "
-					    "files: add one that does (dir:, nfs: or a LUN with "
-					    "GFS2), or take --firmware bios");
+					    "UEFI keeps its variables in a file, but no volume can "
+					    "hold files: add one that can (dir:, nfs: or a LUN "
+					    "with GFS2), or use --firmware bios");
 		return false;
 	}
 	if (able && has_disk && !*ret && !wanted)
-		ctl_say("It boots by BIOS: UEFI keeps its variables in a file, and no volume has "
-			"files");
+		ctl_say("The VM boots with BIOS: UEFI keeps its variables in a file, but no volume "
+			"can hold files");
 	else if (!able && !wanted && has_disk)
-		ctl_say("It boots by BIOS: not every node has UEFI firmware (apt install ovmf)");
+		ctl_say("The VM boots with BIOS, because not every node has UEFI firmware (apt "
+			"install ovmf)");
 	return true;
 }
 
@@ -261,7 +263,8 @@ static bool add_nic(struct import *import, struct hardware *hardware, const char
 	if (!read_nic(copy, &settings, why)) {
 		*ret_error =
 			ctl_error_make(EXIT_USAGE, "invalid",
-				       "--nic is like bridge=br0 or network=default, not '%s'%s%s",
+				       "--nic must look like bridge=br0 or network=default, not "
+				       "'%s'%s%s",
 				       word, has_more && *why ? ": " : "", has_more ? why : "");
 		return false;
 	}
@@ -321,8 +324,8 @@ static bool new_vm_read_name(struct new_vm *new_vm, const char *xml,
 	if (text_valid_name(new_vm->name, WIRE_NAME_MAX))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the name '%s' is not good here: use 1 to %d letters, digits, "
-				    "'.', '_' and '-', a letter or digit first",
+				    "'%s' is not a valid VM name: use 1 to %d letters, digits, "
+				    "'.', '_' and '-', starting with a letter or digit",
 				    new_vm->name, WIRE_NAME_MAX);
 	return false;
 }
@@ -353,7 +356,8 @@ static int new_vm_submit(struct new_vm *new_vm)
 	if (added || !made || cli_has(import->call, "plan"))
 		return exit;
 	if (exit == EXIT_UNKNOWN) {
-		ctl_say("%s and what else was made for it stays, for the cluster may have it",
+		ctl_say("%s and everything else created for the VM was kept, because the VM may "
+			"have been added to the cluster",
 			made);
 		return exit;
 	}
@@ -382,7 +386,8 @@ int new_vm_make(struct ctl *ctl, const struct cli_call *call, const char *xml)
 
 	if (option) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "--%s is not for this: the definition says it", option);
+				       "--%s does not apply here: the value comes from the "
+				       "definition", option);
 		return ctl_fail(ctl, &error);
 	}
 	if (definition_check_settings(call, &error) &&

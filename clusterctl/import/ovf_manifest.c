@@ -137,21 +137,21 @@ static const char *manifest_load(const char *path, const struct ova_file *packed
 	int fd;
 
 	if (!packed && (lstat(path, &st) < 0 || !S_ISREG(st.st_mode)))
-		return "it is no plain file";
+		return "it is not a regular file";
 	bytes = packed ? packed->size : (uint64_t)st.st_size;
 	if (bytes > MANIFEST_BYTES_MAX)
-		return "it is too large for one";
+		return "it is too large for a manifest";
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0)
 		return strerror(errno);
 	n = pread(fd, buf_reserve(ret, bytes), bytes, packed ? (off_t)packed->offset : 0);
 	close(fd);
 	if (n != (ssize_t)bytes)
-		return "it is cut off";
+		return "it is truncated";
 	ret->len = (size_t)n;
 	ret->data[ret->len] = 0;
 	text_encoding_text(ret);
-	return strlen(buf_str(ret)) == ret->len ? NULL : "it is no text";
+	return strlen(buf_str(ret)) == ret->len ? NULL : "it is not a text file";
 }
 
 int ovf_manifest_read(const char *description, const struct ova *ova, struct ovf_manifest *ret,

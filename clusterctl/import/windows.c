@@ -42,9 +42,9 @@ bool windows_suit(const struct import *import, struct vm_template *spec, char **
 {
 	if (spec->nvram && !subprocess_is_there("swtpm")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "Windows gets a TPM, and the program that plays one is "
-					    "not here: apt install swtpm swtpm-tools on every "
-					    "node");
+					    "a Windows VM gets a TPM, but the TPM emulator is not "
+					    "installed on this node: run apt install swtpm "
+					    "swtpm-tools on every node");
 		return false;
 	}
 	spec->windows = spec->genid = true;
@@ -52,15 +52,17 @@ bool windows_suit(const struct import *import, struct vm_template *spec, char **
 	spec->cores = spec->vcpus;
 	spec->drivers = *ret_drivers = find_drivers(import, spec->cdrom);
 	if (!spec->secure)
-		ctl_say("With BIOS it has neither Secure Boot nor a TPM, which Windows 11 needs");
+		ctl_say("With BIOS, the VM has neither Secure Boot nor a TPM, which Windows 11 "
+			"needs");
 	if (cli_has(import->call, "bus"))
 		return true;
 	spec->virtio = spec->drivers;
 	if (spec->drivers)
-		ctl_say("Setup finds its disks after Load driver, from the drive with %s",
+		ctl_say("To make Windows Setup find the disks, choose Load driver and select the "
+			"drive with %s",
 			spec->drivers);
 	else
-		ctl_say("It gets SATA and e1000e, for no volume has " DRIVERS " with the drivers "
-			"for faster devices");
+		ctl_say("The VM gets SATA and e1000e devices, because no volume has " DRIVERS ", "
+			"which contains the drivers for faster devices");
 	return true;
 }

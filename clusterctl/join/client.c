@@ -96,10 +96,10 @@ bool join_client_open(struct join_client *client, struct ctl_error *ret_error)
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "failed",
 		fd == -ECONNREFUSED
-			? "nobody at %s waits for this token at port %s: it has been used, or its "
-			  "time is over; clusterctl token there makes another"
-			: "%s does not answer at port %s: is the address right, and does no "
-			  "firewall stop that port?",
+			? "%s refused the connection on port %s: the token has been used or has "
+			  "expired; run clusterctl token there to create a new one"
+			: "%s does not respond on port %s: check the address, and that no firewall "
+			  "blocks the port",
 		client->host, port);
 	return false;
 }
@@ -120,7 +120,7 @@ static bool ask_clusterd(Wire__JoinAsk *ask, struct ctl_error *ret_error)
 		return true;
 	why = subprocess_why(&tool, error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-				    "clusterd of this machine does not say what it knows: %s",
+				    "cannot query clusterd on this machine: %s",
 				    error ? why : buf_str(&tool.out));
 	return false;
 }
@@ -172,7 +172,7 @@ static int send_ask(const struct join_client *client, struct tls *tls,
 	json_decref(own);
 	if (error)
 		join_client_fail(ret_error, "failed",
-				 "the node of the cluster has closed the connection");
+				 "the cluster node closed the connection");
 	return error;
 }
 
@@ -200,8 +200,8 @@ static int next_answer(struct join_call *call, struct ctl_error *ret_error)
 	if (error)
 		join_client_fail(
 			ret_error, "failed",
-			"the connection to the cluster broke before all was there; nothing was "
-			"changed here, and the same command may be repeated");
+			"the connection to the cluster was lost before all data arrived; nothing "
+			"was changed here, and you can repeat the command");
 	return error;
 }
 
@@ -216,18 +216,20 @@ static int open_tls(struct join_client *client, struct tls **ret, struct ctl_err
 	if (error == -EKEYREJECTED)
 		join_client_fail(
 			ret_error, "refused",
-			"who answers there is not the one who made this token: it is an old one, "
-			"or the address is that of another machine; nothing was told to it");
+			"the server at that address did not issue this token: either the token is "
+			"old, or the address belongs to another machine; nothing was disclosed to "
+			"that server");
 	else if (error == -ETIMEDOUT)
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "busy",
-			"%s takes the connection and says nothing: it is busy with another machine "
-			"that joins, or was cut off; nothing was changed here, repeat this in a "
-			"minute",
+			"%s accepted the connection but is not responding: it is busy with another "
+			"joining machine, or has become unreachable; nothing was changed here, so "
+			"try again in a minute",
 			client->host);
 	else if (error)
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-					    "%s does not speak as a cluster does: %s", client->host,
+					    "%s did not respond like a cluster node: %s",
+					    client->host,
 					    why.len ? buf_str(&why) : strerror(-error));
 	return error;
 }
@@ -299,8 +301,8 @@ static bool take_files(const Wire__JoinAnswer *answer, struct setup_files *files
 	return good ||
 	       join_client_fail(
 		       ret_error, "failed",
-		       "the node of the cluster did not send all that is needed; nothing was "
-		       "changed here");
+		       "the cluster node did not send all the required data; nothing was changed "
+		       "here");
 }
 
 /* One answer. True with *ret_done when it was the last one. */
@@ -350,12 +352,12 @@ static bool handle_precheck_answer(const Wire__JoinAnswer *answer, struct preche
 	if (answer->host)
 		return precheck_hear(fit, answer->host) ||
 		       join_client_fail(ret_error, "failed",
-					"the cluster has more nodes than there can be");
+					"the cluster reported more nodes than are supported");
 	*ret_done = *answer->cluster;
 	if (!*ret_done)
 		ctl_say("%s", answer->text);
 	return !*ret_done || text_copy(ret_cluster, 64, answer->cluster) == 0 ||
-	       join_client_fail(ret_error, "failed", "the cluster has a name that is too long");
+	       join_client_fail(ret_error, "failed", "the cluster name is too long");
 }
 
 bool join_client_look(struct join_client *client, const char *name, const json_t *links,

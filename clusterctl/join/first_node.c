@@ -36,7 +36,8 @@ static bool make_random(struct buf *ret, size_t size, struct ctl_error *ret_erro
 		ret->len = size;
 		return true;
 	}
-	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "the system has no random numbers");
+	*ret_error = ctl_error_make(EXIT_FAILED, "failed",
+				    "cannot get random numbers from the system");
 	return false;
 }
 

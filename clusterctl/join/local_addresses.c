@@ -89,8 +89,8 @@ static bool take_given(const struct cli_call *call, json_t *links, struct ctl_er
 		else
 			*ret_error = ctl_error_make(
 				EXIT_USAGE, "invalid",
-				"--link %s: give one or two different IP addresses that this "
-				"machine has, which are %s",
+				"--link %s: specify one or two different IP addresses of this "
+				"machine; available addresses: %s",
 				link, *list ? list : "none");
 	}
 	json_decref(own);
@@ -109,8 +109,9 @@ static bool take_only(json_t *links, struct ctl_error *ret_error)
 	else
 		*ret_error =
 			ctl_error_make(EXIT_USAGE, "invalid",
-				       "say by which address the nodes reach this one: --link with "
-				       "one of %s; twice for two networks",
+				       "specify the address at which other nodes reach this one: "
+				       "use --link with one of %s; repeat the option for a second "
+				       "network",
 				       *list ? list : "none");
 	json_decref(own);
 	return only;
@@ -144,9 +145,9 @@ bool local_address_network(const char *network, struct ctl_error *ret_error)
 	if (!has)
 		*ret_error = ctl_error_make(
 			EXIT_USAGE, "invalid",
-			is_one ? "this machine has no address in %s: --migration-network wants a "
-				 "network that all nodes are in; it has %s"
-			       : "'%s' is no network: --migration-network wants one like "
+			is_one ? "this machine has no address in %s: --migration-network must be a "
+				 "network that all nodes are in; this machine has %s"
+			       : "'%s' is not a valid network: --migration-network must look like "
 				 "10.9.0.0/24; this machine has %s",
 			network, *list ? list : "no address");
 	json_decref(own);

@@ -68,8 +68,9 @@ bool precheck_ask(struct ctl *ctl, const json_t *nodes,
 	cluster_facts_free(&site);
 	json_decref(status);
 	if (!good)
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "the cluster cannot tell what "
-					    "its nodes are like");
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
+					    "the cluster cannot report the configuration of its "
+					    "nodes");
 	return good;
 }
 
@@ -126,7 +127,7 @@ static char *run_agent(const struct conf *conf, const char *agent, const char *o
 		return buf_steal_str(&tool.out);
 	why = subprocess_why(&tool, error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-				    "this machine cannot be looked at: %s", why);
+				    "cannot inspect this machine: %s", why);
 	return NULL;
 }
 
@@ -173,7 +174,7 @@ static bool precheck_probe_local(const struct conf *conf, const char *name, cons
 		return false;
 	if (!field_true(told, "agent_ok")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-					    "libvirt of this machine does not answer at %s: see "
+					    "libvirt on this machine does not respond at %s: see "
 					    "systemctl status %s",
 					    conf->libvirt_uri, libvirt_units_here()->program);
 		json_decref(told);

@@ -85,8 +85,8 @@ static bool find_port(struct join_server *server, struct ctl_error *ret_error)
 	}
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "limit",
-		"the TCP ports %d to %d are all in use: %d tokens are good at a time, until a "
-		"machine has joined by them or their time is over",
+		"TCP ports %d to %d are all in use: only %d tokens can be valid at a time; wait "
+		"until one has been used or has expired",
 		TOKEN_PORT_FIRST, TOKEN_PORT_FIRST + TOKEN_PORTS - 1, TOKEN_PORTS);
 	return false;
 }
@@ -100,7 +100,7 @@ static bool make_token(struct join_server *server, struct ctl_error *ret_error)
 	    certificate_make_own(&server->key, &server->certificate, &why) < 0 ||
 	    tls_pin(&server->certificate, pin) < 0 ||
 	    getrandom(server->token.secret, TOKEN_SECRET_SIZE, 0) != TOKEN_SECRET_SIZE) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "no token can be made: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "cannot create a token: %s",
 					    buf_str(&why));
 		return false;
 	}
@@ -115,7 +115,8 @@ static bool open_listener(struct join_server *server, struct ctl_error *ret_erro
 				  &server->listener);
 
 	if (error)
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "nobody can be let in: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
+					    "cannot accept join requests: %s",
 					    strerror(-error));
 	return !error;
 }
@@ -191,8 +192,9 @@ static bool is_its_token(struct session *session, uint8_t ret_pin[CERTIFICATE_PI
 		return session_refuse(session, buf_str(&why));
 	if (server->node && memcmp(server->guest, ret_pin, CERTIFICATE_PIN_SIZE) != 0)
 		return session_refuse(session,
-				      "another machine has used this token: each is good for one; "
-				      "clusterctl token on a node of the cluster makes the next");
+				      "another machine has already used this token, which is valid "
+				      "only once; run clusterctl token on a cluster node to create "
+				      "a new one");
 	return true;
 }
 
@@ -238,8 +240,8 @@ static bool session_gather_files(struct session *session, struct buf files[FILES
 		if (!error)
 			continue;
 		snprintf(session->why, sizeof(session->why),
-			 "%s cannot be read on that node: %s. Nothing was changed; where keys and "
-			 "certificates were made by hand, a node is added by hand: "
+			 "cannot read %s on that node: %s. Nothing was changed; if keys and "
+			 "certificates were created manually, add the node manually: see "
 			 "clusterctl-node(8), ADDING A NODE BY HAND",
 			 kept[i].path, strerror(-error));
 		return false;
@@ -361,7 +363,7 @@ static bool session_add_node(struct session *session, const char *name, bool onl
 	session->id = (uint32_t)field_number(verdict, "record");
 	json_decref(verdict);
 	return session->id || only_ask ||
-	       session_refuse(session, "the cluster did not say which id this node has");
+	       session_refuse(session, "the cluster did not report this node's ID");
 }
 
 /*
@@ -390,8 +392,8 @@ static enum admission session_check_admission(struct session *session, const cha
 	text_copy(session->cluster, sizeof(session->cluster), view->cluster.name);
 	if (!json_is_object(json_object_get(json_object_get(view->status, "cluster"), "ring"))) {
 		session_refuse(session,
-			       "corosync.conf of this cluster is kept by hand, so a node is added "
-			       "by hand: clusterctl-node(8), ADDING A NODE BY HAND");
+			       "this cluster's corosync.conf is maintained manually, so add the "
+			       "node manually: see clusterctl-node(8), ADDING A NODE BY HAND");
 		return ADMIT_NO;
 	}
 	return admit(&applicant, &view->cluster, &session->id, session->why, sizeof(session->why));
@@ -428,7 +430,7 @@ static void session_send_findings(struct session *session, const json_t *others)
 	Wire__JoinAnswer answer = WIRE__JOIN_ANSWER__INIT;
 	struct ctl_error error = { 0 };
 
-	session_send_text(session, "the nodes of the cluster look at themselves", false);
+	session_send_text(session, "checking the cluster's nodes", false);
 	if (!precheck_ask(session->server->ctl, others, session_send_host, session, &error)) {
 		session_refuse(session, error.text);
 		ctl_error_free(&error);
@@ -493,7 +495,8 @@ static bool read_corosync_conf(struct session *session, struct buf *ret)
 		mem_printf("%s/etc/corosync/corosync.conf", session->server->root);
 	char *why;
 
-	session_send_text(session, "waiting until Corosync on all nodes knows this machine", false);
+	session_send_text(session,
+			  "waiting until Corosync on all nodes knows about this machine", false);
 	while ((why = not_in_force(session)) && clock_ms() < session->end_ms) {
 		free(why);
 		/* Disconnected; the same machine may be calling again. */
@@ -505,8 +508,8 @@ static bool read_corosync_conf(struct session *session, struct buf *ret)
 	    corosync_conf_read_node(buf_str(ret), session->id))
 		return true;
 	snprintf(session->why, sizeof(session->why),
-		 "the cluster has added this machine, but not all of its nodes know it yet%s%s: "
-		 "put that right, then join again",
+		 "the cluster has added this machine, but not all nodes know about it yet%s%s: fix "
+		 "the problem, then join again",
 		 why && *why ? ": " : "", why ? why : "");
 	free(why);
 	return false;

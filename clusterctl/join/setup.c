@@ -41,7 +41,7 @@ static bool has_packages(struct ctl_error *ret_error)
 	if (subprocess_is_there(libvirt->program) && !subprocess_is_there(libvirt->proxy)) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "failed",
-				       "%s is not installed here, by which other nodes reach "
+				       "%s is not installed here, but other nodes need it to reach "
 				       "%s: install the package %s",
 				       libvirt->proxy, libvirt->program, libvirt->proxy_package);
 		return false;
@@ -52,7 +52,7 @@ static bool has_packages(struct ctl_error *ret_error)
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "failed",
 				       "%s is not installed here: install the package clusterd, "
-				       "which brings all that a node needs",
+				       "which pulls in everything that a node needs",
 				       programs[i]);
 		return false;
 	}
@@ -62,7 +62,8 @@ static bool has_packages(struct ctl_error *ret_error)
 bool setup_open(struct setup *setup, const char *conf_why, struct ctl_error *ret_error)
 {
 	if (geteuid() != 0) {
-		*ret_error = ctl_error_make(EXIT_DENIED, "denied", "only root can do that");
+		*ret_error = ctl_error_make(EXIT_DENIED, "denied",
+					    "this command must be run as root");
 		return false;
 	}
 	if (*conf_why) {
@@ -80,7 +81,8 @@ bool setup_open(struct setup *setup, const char *conf_why, struct ctl_error *ret
 		return setup_cannot(CLUSTERD_CONF_DIR, "locked", -errno, ret_error);
 	*ret_error =
 		ctl_error_make(EXIT_FAILED, "busy",
-			       "another clusterctl create or join is at work here: wait for it");
+			       "another clusterctl create or join is running on this machine: wait "
+			       "for it to finish");
 	return false;
 }
 
@@ -105,10 +107,10 @@ static char *status_obstacle(const json_t *status, const char *cluster)
 	size_t i;
 
 	if (*known && strcmp(known, cluster) != 0)
-		return mem_printf("this node is of cluster %s", known);
+		return mem_printf("this node belongs to cluster %s", known);
 	if (!*known || !field_true(json_object_get(status, "quorum"), "have") ||
 	    !field_true(status, "current"))
-		return mem_printf("it does not take part in the cluster yet%s%s",
+		return mem_printf("this node is not a member of the cluster yet%s%s",
 				  *why_not ? ": " : "", why_not);
 	json_array_foreach (json_object_get(status, "nodes"), i, node) {
 		if (field_number(node, "id") != id)
@@ -263,16 +265,16 @@ static bool is_bare(const struct setup *setup, struct ctl_error *ret_error)
 	if (!store_is_free(setup)) {
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "exists",
-			"%s/cluster.db is there already: this machine is a node of a cluster, or "
-			"was; clusterctl status says of which. If it is to forget that, "
-			"first-cluster.md, Begin again, has the commands. Nothing was changed",
+			"%s/cluster.db already exists: this machine is or was a cluster node; "
+			"clusterctl status shows the cluster. To reset the machine, see 'Begin "
+			"again' in first-cluster.md. Nothing was changed",
 			dir);
 		return false;
 	}
 	if (files_exists(pacemaker)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "%s is there already: Pacemaker is another manager of "
-					    "clusters, and a machine has one; if it is not in use, "
+					    "%s exists: Pacemaker is also a cluster manager, and a "
+					    "machine can run only one; if it is not in use, run "
 					    "apt-get purge pacemaker. Nothing was changed",
 					    pacemaker);
 		return false;
@@ -308,9 +310,10 @@ static bool may_go_on(struct setup *setup, const json_t *wanted, struct ctl_erro
 	command = command_of(wanted);
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "exists",
-		"something else was begun here and is not well yet: go on with %s. If it never was "
-		"in use, it can be begun otherwise: stop clusterd, move its store away (mkdir "
-		"%s/old && mv %s/cluster.db* %s/old/), and repeat this",
+		"a different setup was started on this machine and has not finished: continue it "
+		"with %s. If it was never in use, you can start over: stop clusterd, move its "
+		"database away (mkdir %s/old && mv %s/cluster.db* %s/old/), and repeat this "
+		"command",
 		command, dir, dir, dir);
 	return false;
 }
@@ -395,14 +398,14 @@ bool setup_finish(struct setup *setup, struct ctl_error *ret_error)
 		return true;
 	}
 	if (field_is(setup->wanted, "do", "join"))
-		anew = mem_printf(". If the cluster has removed this node since, or it is to join "
-				  "another one: systemctl stop corosync clusterd, move "
-				  "%s/cluster.db* away, and join with a new token",
+		anew = mem_printf(". If this node has since been removed from the cluster, or "
+				  "should join another cluster: run systemctl stop corosync "
+				  "clusterd, move %s/cluster.db* away, and join with a new token",
 				  setup->conf->state_dir);
 	*ret_error = ctl_error_make(
 		EXIT_UNKNOWN, "unknown-outcome",
-		"all is in place and started, but not well yet: %s. clusterctl status says more; "
-		"the same command goes on from here%s",
+		"everything is configured and started, but the node is not healthy yet: %s. See "
+		"clusterctl status for details; repeat the command to continue%s",
 		why, anew ? anew : "");
 	free(why);
 	return false;
@@ -413,5 +416,5 @@ void setup_say_ports(void)
 	_cleanup_(buf_free) struct buf text = { 0 };
 
 	ports_say(&text);
-	ctl_say("a firewall has to let pass between the nodes: %s", buf_str(&text));
+	ctl_say("if you use a firewall, open these ports between the nodes: %s", buf_str(&text));
 }

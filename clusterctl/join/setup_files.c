@@ -113,8 +113,8 @@ bool setup_files_look(const struct setup *setup, struct ctl_error *ret_error)
 		return true;
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "exists",
-		"this machine has files of a cluster already, or of whoever made them%s%s; if "
-		"nobody needs them, move them away: %s. Nothing was changed",
+		"this machine already has files from a cluster or another setup%s%s; if they are "
+		"not needed, move them away: %s. Nothing was changed",
 		*cluster ? ": it is in a Corosync cluster called " : "", cluster, buf_str(&taken));
 	return false;
 }
@@ -215,8 +215,11 @@ static bool shorten_keepalive(const struct setup *setup, struct ctl_error *ret_e
 	if (conf_has_key(buf_str(&text), "keepalive_"))
 		return true;
 	buf_append_str(&text,
-		       "\n# Written by clusterctl: that a node has died is seen by moves in 4 s.\n"
-		       "keepalive_interval = 1\nkeepalive_count = 3\n");
+		       "\n"
+		       "# Written by clusterctl: lets a migration detect a failed node within 4 "
+		       "s.\n"
+		       "keepalive_interval = 1\n"
+		       "keepalive_count = 3\n");
 	error = files_write(real, text.data, text.len, st.st_mode & 07777, st.st_uid);
 	return !error || setup_cannot(real, "written", error, ret_error);
 }

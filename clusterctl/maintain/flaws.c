@@ -79,7 +79,7 @@ static void add_check(json_t *flaws, const json_t *check)
 	static const char *const links[] = { "network.links", "network.bridge", "network.networks",
 					     "network.mtu", "network.ports", NULL };
 	const char *id = field_text(check, "check"), *detail = field_text(check, "detail");
-	json_auto_t *text = json_sprintf("the check %s finds: %s", id, detail);
+	json_auto_t *text = json_sprintf("check %s reports: %s", id, detail);
 	bool fails = field_is(check, "result", "fail");
 
 	if (!fails && !field_is(check, "result", "warn"))
@@ -123,7 +123,7 @@ void flaws_of_node(struct ctl *ctl, const char *node, json_t *flaws)
 		   !(field_true(record, "witness") ||
 		     field_true(json_object_get(record, "facts"), "agent_ok"))) {
 		add_flaw(flaws, FLAW_UNKNOWN, "",
-			 json_sprintf("it cannot run VMs: %s", field_text(record, "why")));
+			 json_sprintf("the node cannot run VMs: %s", field_text(record, "why")));
 	} else {
 		find_failed_checks(ctl, node, flaws);
 		find_failed_units(flaws);

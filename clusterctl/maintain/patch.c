@@ -42,7 +42,7 @@ static bool has_succeeded(struct turn *turn, const char *what, int error,
 	if (error)
 		return turn_fail(turn, "%s cannot be run: %s", what, strerror(-error));
 	return (result->exited && !result->status) ||
-	       turn_fail(turn, "%s ended with %s %d%s%s", what,
+	       turn_fail(turn, "%s exited with %s %d%s%s", what,
 			 result->exited ? "status" : "signal", result->status, *line ? ": " : "",
 			 line);
 }
@@ -68,7 +68,7 @@ static bool run_logged(struct turn *turn, const char *what, const char *program,
 
 bool turn_run_command(struct turn *turn, const char *key)
 {
-	_cleanup_(freep) char *what = mem_printf("the command of --%s", key);
+	_cleanup_(freep) char *what = mem_printf("the --%s command", key);
 	const char *command = field_text(turn_order(turn), key);
 
 	return !*command || run_logged(turn, what, "/bin/sh", "-ec", command);
@@ -167,7 +167,7 @@ bool turn_needs_reboot(const struct turn *turn)
 	if (access("/run/reboot-required", F_OK) == 0)
 		why = "/run/reboot-required exists";
 	else if (kernel_is_newer_than_boot())
-		why = "a kernel or initrd in /boot is newer than the boot";
+		why = "a kernel or initrd in /boot is newer than the last boot";
 	if (why)
 		ctl_say("needs a reboot: %s", why);
 	return why;

@@ -71,7 +71,7 @@ static bool keep_known_flaws(struct turn *turn)
 	if (json_object_get(flaws, FLAW_UNKNOWN))
 		return turn_fail(turn, "%s", field_text(flaws, FLAW_UNKNOWN));
 	if (json_object_set_new(flaws, "vms", find_own_vms(turn)) < 0)
-		return turn_fail(turn, "clusterd does not list the node's VMs");
+		return turn_fail(turn, "cannot get the list of the node's VMs from clusterd");
 	if (json_object_set_new(flaws, "cpu", stranded_note(turn)) < 0)
 		return false;
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -236,6 +236,6 @@ const char *turn_do_step(struct turn *turn)
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
 		if (field_is(turn->record, "step", steps[i].word))
 			return steps[i].run(turn);
-	turn_fail(turn, "this clusterctl does not know that step");
+	turn_fail(turn, "this version of clusterctl does not support that maintenance step");
 	return NULL;
 }

@@ -32,12 +32,13 @@ static bool model_read_text(FILE *file, struct buf *text, char *why)
 	while ((n = fread(part, 1, sizeof(part), file)) > 0 && text->len + n <= SNAPSHOT_BYTES)
 		buf_append(text, part, n);
 	if (ferror(file))
-		snprintf(why, SNAPSHOT_WHY_SIZE, "it cannot be read");
+		snprintf(why, SNAPSHOT_WHY_SIZE, "the file cannot be read");
 	else if (n > 0)
-		snprintf(why, SNAPSHOT_WHY_SIZE, "it has more than %d MiB, which no cluster needs "
-			 "that can be planned for: is it the right file?", SNAPSHOT_BYTES >> 20);
+		snprintf(why, SNAPSHOT_WHY_SIZE,
+			 "the file is larger than %d MiB, too large for a cluster description: is "
+			 "it the right file?", SNAPSHOT_BYTES >> 20);
 	else if (text->len == 0)
-		snprintf(why, SNAPSHOT_WHY_SIZE, "it is empty");
+		snprintf(why, SNAPSHOT_WHY_SIZE, "the file is empty");
 	else
 		return true;
 	return false;
@@ -51,9 +52,9 @@ static json_t *model_parse_json(const struct buf *text, char *why)
 	if (json)
 		return json;
 	if (json_error_code(&error) == json_error_out_of_memory || error.line < 1)
-		snprintf(why, SNAPSHOT_WHY_SIZE, "there is not enough memory here to read it");
+		snprintf(why, SNAPSHOT_WHY_SIZE, "there is not enough memory to read the file");
 	else
-		snprintf(why, SNAPSHOT_WHY_SIZE, "line %d is not as JSON has it: %s", error.line,
+		snprintf(why, SNAPSHOT_WHY_SIZE, "line %d is not valid JSON: %s", error.line,
 			 error.text);
 	wire_text_line(why);
 	return NULL;
@@ -251,10 +252,10 @@ const char *cluster_model_barred(const struct cluster_model *snapshot, uint32_t 
 {
 	static const char *const texts[BARS] = {
 		[BAR_UP] = "not up",
-		[BAR_TAKES] = "takes no VMs",
-		[BAR_MOVES] = "it cannot be moved while it runs",
-		[BAR_OWNERS] = "not among its owners",
-		[BAR_CPU] = "the processor lacks something that it needs",
+		[BAR_TAKES] = "accepts no VMs",
+		[BAR_MOVES] = "the VM cannot be moved while it runs",
+		[BAR_OWNERS] = "not among the VM's owners",
+		[BAR_CPU] = "the CPU lacks a feature that the VM needs",
 	};
 	const json_t *json = vm_json(snapshot, vm);
 	uint64_t bars[BARS];
@@ -292,12 +293,12 @@ const char *cluster_model_no_failover(const struct cluster_model *snapshot, uint
 	size_t nodes = snapshot->cluster.nodes_n;
 
 	if ((unsigned)__builtin_popcountll(snapshot->voters) < snapshot->votes_needed)
-		return "the node that answers has no quorum";
+		return "the queried node has no quorum";
 	if ((unsigned)__builtin_popcountll(snapshot->voters & ~dead) < snapshot->votes_needed)
 		return "the cluster would lose its quorum";
 	if (snapshot->votes_needed && nodes > 2 &&
 	    2 * (size_t)__builtin_popcountll(dead & snapshot->up) >= nodes)
-		return "half of the cluster would be lost, and no node fenced";
+		return "half of the cluster would be lost, so no node would be fenced";
 	return first_text(snapshot->no_failover, dead);
 }
 

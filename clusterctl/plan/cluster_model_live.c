@@ -34,6 +34,6 @@ struct cluster_model *cluster_model_live_or_file(struct ctl *ctl, const char *fi
 	}
 	if (!snapshot)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s",
-					    file ? file : "what the daemon tells", why);
+					    file ? file : "the daemon's reply", why);
 	return snapshot;
 }

@@ -56,9 +56,9 @@ static void learn_name(struct reader *r, json_t *names, const char *what, const 
 		       json_int_t number)
 {
 	if (!name)
-		json_strict_fault(&r->strict, "it has no name");
+		json_strict_fault(&r->strict, "name is missing");
 	else if (json_object_get(names, name))
-		json_strict_fault(&r->strict, "there is another %s of this name", what);
+		json_strict_fault(&r->strict, "another %s has the same name", what);
 	else
 		json_object_set_new(names, name, json_integer(number));
 }
@@ -96,12 +96,14 @@ static int64_t read_id(struct reader *r, const json_t *object, int64_t before, i
 	int64_t id;
 
 	if (before == max)
-		json_strict_fault(&r->strict, "the one before it has the highest id, %" PRId64,
+		json_strict_fault(&r->strict,
+				  "the previous entry already has the highest possible id, "
+				  "%" PRId64,
 				  max);
 	id = json_strict_number(&r->strict, object, "id", 1, max, before < max ? before + 1 : max);
 	if (id <= before)
 		json_strict_fault(&r->strict,
-				  "its id must be above that of the one before it, %" PRId64,
+				  "id must be greater than the previous entry's id, %" PRId64,
 				  before);
 	return id;
 }
@@ -175,15 +177,15 @@ static int64_t read_memory(struct reader *r, const json_t *node, int64_t pages)
 		json_strict_fault(s, "memory_mib is missing");
 	if (pages > memory)
 		json_strict_fault(s,
-				  "pages_2m_mib and pages_1g_mib are %" PRId64
-				  " MiB, and memory_mib, of which they are a part, is %" PRId64,
+				  "pages_2m_mib and pages_1g_mib add up to %" PRId64 " MiB, but "
+				  "memory_mib, which includes them, is only %" PRId64,
 				  pages, memory);
 	reserve = reserve > defaults->reserve_mib ? reserve : defaults->reserve_mib;
 	reserve = json_strict_number(s, node, "reserve_mib", 0, MIB_MAX, reserve);
 	if (memory > 0 && memory <= reserve)
 		json_strict_fault(s,
-				  "memory_mib is %" PRId64 ", and the node itself needs %" PRId64
-				  "; 256 GiB are 262144",
+				  "memory_mib is %" PRId64 ", but the node itself needs "
+				  "%" PRId64 "; the unit is MiB, so 256 GiB is 262144",
 				  memory, reserve);
 	memory -= reserve + pages;
 	return memory > 0 ? memory : 0;
@@ -198,7 +200,8 @@ static void read_has(struct reader *r, const json_t *node, int64_t *ret)
 
 	if (ratio && !cpus && vcpus < 0)
 		json_strict_fault(s,
-				  "cpus is missing, of which vcpu_ratio in settings is a multiple");
+				  "cpus is missing; it is required when settings contains "
+				  "vcpu_ratio");
 	ret[PLAN_PAGES_2M] = json_strict_number(s, node, "pages_2m_mib", 0, MIB_MAX, 0);
 	ret[PLAN_PAGES_1G] = json_strict_number(s, node, "pages_1g_mib", 0, MIB_MAX, 0);
 	ret[PLAN_MEMORY] = read_memory(r, node, ret[PLAN_PAGES_2M] + ret[PLAN_PAGES_1G]);
@@ -248,7 +251,7 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 	id = (uint32_t)read_id(r, node, before, PLAN_NODES);
 	name = json_strict_text(s, node, "name");
 	if (name && strpbrk(name, ", "))
-		json_strict_fault(s, "the name of a node has no commas and no blanks");
+		json_strict_fault(s, "a node name must not contain commas or spaces");
 	learn_name(r, r->to->node_of, "node", name, id);
 	ret->node = id;
 	ret->domain = domain_number(r, json_strict_text(s, node, "failure_domain"));
@@ -275,7 +278,7 @@ static void read_nodes(struct reader *r)
 	*r->strict.at = '\0';
 	list = json_strict_array(&r->strict, r->to->json, "nodes", PLAN_NODES);
 	if (!json_array_size(list))
-		json_strict_fault(&r->strict, "it has no nodes");
+		json_strict_fault(&r->strict, "no nodes are defined");
 	nodes = mem_new_array(struct plan_node, json_array_size(list));
 	r->to->cluster.nodes = nodes;
 	json_array_foreach(list, i, node) {
@@ -377,7 +380,8 @@ static void check_barred(struct reader *r, const json_t *vm, const char *field)
 	json_object_foreach(barred, name, why) {
 		reader_node_id(r, field, name);
 		if (!json_is_string(why))
-			json_strict_fault(&r->strict, "%s must say in words why not on %s", field,
+			json_strict_fault(&r->strict,
+					  "%s: the reason for node %s must be a string", field,
 					  name);
 		json_strict_sentence(&r->strict, barred, name);
 	}
@@ -491,8 +495,8 @@ static void check_totals(struct reader *r)
 				    (places ? places : 1);
 			if (total[i] > TOTAL_MAX)
 				json_strict_fault(&r->strict,
-						  "all VMs together have more %s than can "
-						  "be planned with",
+						  "the VMs together have more %s than the planner "
+						  "can handle",
 						  what[i]);
 		}
 }
@@ -557,7 +561,7 @@ static void add_members(struct reader *r, const json_t *rule, bool *member)
 		const json_t *group = json_object_get(r->groups, json_string_value(name));
 
 		if (!group)
-			json_strict_fault(&r->strict, "groups: no VM has the group '%.64s'",
+			json_strict_fault(&r->strict, "groups: no VM is in the group '%.64s'",
 					  json_string_value(name));
 		json_array_foreach(group, v, vm)
 			member[json_integer_value(vm)] = true;
@@ -585,7 +589,7 @@ static void read_rule(struct reader *r, const json_t *rule, struct plan_rule *re
 	ret->by_domain = json_strict_true(&r->strict, rule, "by_domain", false);
 	ret->most = (uint32_t)json_strict_number(&r->strict, rule, "most", 1, RULE_MOST_MAX, 0);
 	if (kind > 0 && (ret->by_domain || ret->most))
-		json_strict_fault(&r->strict, "by_domain and most are for the kind apart");
+		json_strict_fault(&r->strict, "by_domain and most are valid only if kind is apart");
 	add_members(r, rule, member);
 	for (size_t v = 0; v < vms_n; v++)
 		if (member[v])
@@ -593,8 +597,8 @@ static void read_rule(struct reader *r, const json_t *rule, struct plan_rule *re
 	r->members += ret->vms_n;
 	if (r->members > SNAPSHOT_MEMBERS)
 		json_strict_fault(&r->strict,
-				  "with this one the rules have more than %d members "
-				  "together: make fewer or smaller ones",
+				  "this rule brings the total number of rule members above %d: use "
+				  "fewer or smaller rules",
 				  SNAPSHOT_MEMBERS);
 	ret->vms = mem_resize(vms, ret->vms_n ? ret->vms_n : 1, sizeof(*vms));
 	free(member);
@@ -639,7 +643,7 @@ static void check_rules(struct reader *r)
 	    !is_of_hardware(to->rule_names[conflict.apart]))
 		json_strict_fault(
 			&r->strict,
-			"rule '%s' keeps %s and %s apart, and rule '%s' wants them together",
+			"rule '%s' keeps %s and %s apart, but rule '%s' keeps them together",
 			to->rule_names[conflict.apart], to->vm_names[conflict.vm],
 			to->vm_names[conflict.other], to->rule_names[conflict.together]);
 }
@@ -657,8 +661,8 @@ static void check_version(struct reader *r)
 	version = json_strict_number(&r->strict, r->to->json, "version", 1, INT32_MAX, 1);
 	if (version > SNAPSHOT_VERSION)
 		json_strict_fault(&r->strict,
-				  "it is of version %" PRId64
-				  ", and this clusterctl reads up to version %d",
+				  "the format version is %" PRId64 ", but this clusterctl only "
+				  "supports versions up to %d",
 				  version, SNAPSHOT_VERSION);
 	json_strict_fields(&r->strict, r->to->json, fields);
 }

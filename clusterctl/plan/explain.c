@@ -28,14 +28,14 @@ static void write_full(const struct cluster_model *snapshot, const struct explai
 {
 	static const char *const units[PLAN_HARD] = {
 		[PLAN_MEMORY] = "MiB",
-		[PLAN_PAGES_2M] = "MiB in pages of 2 MiB",
-		[PLAN_PAGES_1G] = "MiB in pages of 1 GiB",
+		[PLAN_PAGES_2M] = "MiB of 2 MiB huge pages",
+		[PLAN_PAGES_1G] = "MiB of 1 GiB huge pages",
 		[PLAN_VCPUS] = "virtual CPUs",
 	};
 	bool small = too_small(snapshot, judged);
 	int64_t left = small ? node_capacity(snapshot, judged) : judged->left;
 
-	buf_printf(out, "no more than %" PRId64 " %s %s, and it needs %" PRId64,
+	buf_printf(out, "at most %" PRId64 " %s %s, but the VM needs %" PRId64,
 		   left > 0 ? left : 0, units[judged->resource], small ? "for VMs" : "left",
 		   judged->takes);
 }
@@ -46,7 +46,7 @@ static void write_barred(const struct cluster_model *snapshot, uint32_t vm, uint
 	char room[SNAPSHOT_WHY_SIZE];
 	const char *barred = cluster_model_barred(snapshot, vm, node, move, room);
 
-	buf_append_str(out, barred ? barred : "out of the question");
+	buf_append_str(out, barred ? barred : "not eligible");
 }
 
 void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool move,
@@ -63,35 +63,38 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
 		break;
 	case JUDGE_APART:
 		buf_printf(out, "%s is %s, and rule %s keeps them apart", other,
-			   snapshot->cluster.rules[judged->rule].by_domain ? "in its failure domain"
+			   snapshot->cluster.rules[judged->rule].by_domain ? "in the same failure "
+			   "domain"
 									   : "there",
 			   rule);
 		break;
 	case JUDGE_TOGETHER:
 		/* While they run they move together or not at all. */
 		if (move)
-			buf_printf(out, "no place for it together with %s, as rule %s wants it",
+			buf_printf(out, "cannot take the VM together with %s, as rule %s requires",
 				   other, rule);
 		else
-			buf_printf(out, "%s is not there, and rule %s wants them together", other,
+			buf_printf(out,
+				   "%s is not on this node, and rule %s keeps them together", other,
 				   rule);
 		break;
 	case JUDGE_FULL:
 		write_full(snapshot, judged, out);
 		break;
 	case JUDGE_BREAKS_RULE:
-		buf_printf(out, "would do, but against rule %s, because of %s", rule, other);
+		buf_printf(out, "possible, but would break rule %s because of %s", rule, other);
 		break;
 	case JUDGE_LESS_PREFERRED:
-		buf_append_str(out, "would do, but is less preferred");
+		buf_append_str(out, "possible, but less preferred");
 		break;
 	case JUDGE_FULLER:
-		buf_printf(out, "would do, but another node is emptier (%u %% full with it)",
+		buf_printf(out,
+			   "possible, but another node is emptier (this one would be %u %% full)",
 			   judged->fullness / 10);
 		break;
 	case JUDGE_CHOSEN:
 	case JUDGE_VERDICTS:
-		buf_printf(out, "the best place (%u %% full with it)", judged->fullness / 10);
+		buf_printf(out, "the best choice (would be %u %% full)", judged->fullness / 10);
 		break;
 	}
 }
@@ -144,8 +147,9 @@ static bool shares_bundle(const struct assignment *assignment, uint32_t vm)
 static void write_room(const struct assignment *assignment, uint32_t vm, struct buf *out)
 {
 	buf_append_str(out, shares_bundle(assignment, vm) ?
-				    "room for it, and not for all that must be together with it" :
-				    "room for it when all this is done");
+				    "has capacity for the VM, but not for all VMs that must stay "
+				    "with it" :
+				    "has capacity for the VM once this plan is complete");
 }
 
 static size_t find_objections(const struct cluster_model *snapshot, struct assignment *assignment,

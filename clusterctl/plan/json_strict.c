@@ -55,10 +55,10 @@ static void explain_field(struct json_strict *strict, const char *name, const ch
 	if (!suggested)
 		suggested = longer_one(name, fields);
 	if (suggested)
-		json_strict_fault(strict, "there is no field '%.64s'; did you mean '%s'?", name,
+		json_strict_fault(strict, "unknown field '%.64s'; did you mean '%s'?", name,
 				  suggested);
 	else
-		json_strict_fault(strict, "there is no field '%.64s'", name);
+		json_strict_fault(strict, "unknown field '%.64s'", name);
 }
 
 void json_strict_fields(struct json_strict *strict, const json_t *object, const char *const *fields)
@@ -68,7 +68,7 @@ void json_strict_fields(struct json_strict *strict, const json_t *object, const 
 	size_t i;
 
 	if (!json_is_object(object))
-		json_strict_fault(strict, "it must be an object, {…}");
+		json_strict_fault(strict, "expected an object, {…}");
 	json_object_foreach((json_t *)object, name, value) {
 		for (i = 0; fields[i] && strcmp(fields[i], name) != 0; i++)
 			;
@@ -108,7 +108,8 @@ int64_t json_strict_number(struct json_strict *strict, const json_t *object, con
 	if (json_is_integer(value) && number >= min && number <= max)
 		return number;
 	is = value_excerpt(value);
-	json_strict_fault(strict, "%s is a whole number from %" PRId64 " to %" PRId64 ", not %s",
+	json_strict_fault(strict,
+			  "%s must be a whole number from %" PRId64 " to %" PRId64 ", not %s",
 			  field, min, max, is);
 	return missing;
 }
@@ -125,7 +126,8 @@ int64_t json_strict_thousandths(struct json_strict *strict, const json_t *object
 	if (json_is_number(value) && number >= 0 && number <= (double)max)
 		return (int64_t)(number * 1000 + 0.5);
 	is = value_excerpt(value);
-	json_strict_fault(strict, "%s is a number from 0 to %" PRId64 ", not %s", field, max, is);
+	json_strict_fault(strict,
+			  "%s must be a number from 0 to %" PRId64 ", not %s", field, max, is);
 	return missing;
 }
 
@@ -138,7 +140,7 @@ bool json_strict_true(struct json_strict *strict, const json_t *object, const ch
 	if (!value || json_is_boolean(value))
 		return value ? json_is_true(value) : missing;
 	is = value_excerpt(value);
-	json_strict_fault(strict, "%s is true or false, not %s", field, is);
+	json_strict_fault(strict, "%s must be true or false, not %s", field, is);
 	return missing;
 }
 
@@ -156,7 +158,7 @@ uint64_t json_strict_mask(struct json_strict *strict, const json_t *object, cons
 	    text[2 + strspn(text + 2, "0123456789abcdefABCDEF")] == '\0')
 		return strtoull(text, NULL, 16);
 	is = value_excerpt(value);
-	json_strict_fault(strict, "%s is a mask of up to 64 bits, like 31 or \"0x1f\", not %s",
+	json_strict_fault(strict, "%s must be a mask of up to 64 bits, like 31 or \"0x1f\", not %s",
 			  field, is);
 	return 0;
 }
@@ -170,7 +172,8 @@ static bool check_text(struct json_strict *strict, const json_t *value, const ch
 	    wire_text_ok(json_string_value(value), len, false))
 		return true;
 	is = value_excerpt(value);
-	json_strict_fault(strict, "%s: %s is no text of 1 to %d bytes without control characters",
+	json_strict_fault(strict,
+			  "%s: %s is not a string of 1 to %d bytes without control characters",
 			  field, is, max);
 	return false;
 }
@@ -221,7 +224,7 @@ const json_t *json_strict_array(struct json_strict *strict, const json_t *object
 	if (json_is_array(value) && json_array_size(value) <= max)
 		return value;
 	if (json_is_array(value))
-		json_strict_fault(strict, "%s has %zu elements, and may have at most %zu", field,
+		json_strict_fault(strict, "%s has %zu elements, but the maximum is %zu", field,
 				  json_array_size(value), max);
 	else
 		json_strict_fault(strict, "%s must be a list, […]", field);

@@ -452,8 +452,8 @@ static json_t *split_by(const struct cluster_model *snapshot, const struct plan_
 					snapshot->vm_names[rule->vms[i]];
 		if (names[0] && names[1] &&
 		    strncmp(snapshot->rule_names[r], "together=", strlen("together=")) == 0)
-			json_array_append_new(split, json_sprintf("%s leaves without %s, which "
-								  "breaks the rule %s", names[0],
+			json_array_append_new(split, json_sprintf("%s moves without %s, which "
+								  "breaks rule %s", names[0],
 								  names[1],
 								  snapshot->rule_names[r]));
 	}
@@ -560,10 +560,10 @@ json_t *plan_query_broken(const struct cluster_model *snapshot)
 			continue;
 		text = mem_printf("rule %s: %s and %s are %s%s", snapshot->rule_names[r],
 				  snapshot->vm_names[vms[0]], snapshot->vm_names[vms[1]],
-				  rule->most > 1 ? "among too many " : "",
-				  rule->by_domain ? "in one failure domain"
-				  : rule->apart	  ? "on one node"
-						  : "not on one node");
+				  rule->most > 1 ? "among too many VMs " : "",
+				  rule->by_domain ? "in the same failure domain"
+				  : rule->apart	  ? "on the same node"
+						  : "not on the same node");
 		json_array_append_new(broken, json_string(text));
 		free(text);
 	}

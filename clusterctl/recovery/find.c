@@ -98,8 +98,9 @@ static bool are_of_one_cluster(const json_t *rows, struct ctl_error *ret_error)
 				   show_time(time, field_number(row, "at_ms")));
 	}
 	if (n > 1)
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "there are backups of %zu "
-					    "clusters; name the directory of one: %s", n,
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "there are backups of %zu clusters; specify the "
+					    "directory of one of them: %s", n,
 					    buf_str(&choices));
 	return n == 1;
 }
@@ -110,7 +111,7 @@ static void name_newest_good(const json_t *rows, struct buf *why)
 		const json_t *row = json_array_get(rows, i);
 
 		if (!*field_text(row, "flaw")) {
-			buf_printf(why, "; name the newest good one instead: %s",
+			buf_printf(why, "; use the newest intact backup instead: %s",
 				   field_text(row, "file"));
 			return;
 		}
@@ -130,9 +131,9 @@ bool archives_read_newest(const struct ctl *ctl, const char *from, struct archiv
 		return false;
 	if (!json_array_size(rows)) {
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
-					    "%s has no backup of a cluster, which would be in a "
-					    "directory cluster-NAME-UUID: is the right store "
-					    "mounted there?", from);
+					    "%s contains no cluster backup (expected in a "
+					    "directory cluster-NAME-UUID): check that the right "
+					    "backup store is mounted there", from);
 		return false;
 	}
 	if (!are_of_one_cluster(rows, ret_error))

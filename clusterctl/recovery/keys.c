@@ -52,8 +52,9 @@ bool keys_read_secret(struct buf *ret, struct ctl_error *ret_error)
 		return refuse_unreadable(conf.secret_key, r, ret_error);
 	if (ret->len == SEAL_KEY_BYTES)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is no key of %d bytes: copy it "
-				    "from another node", conf.secret_key, SEAL_KEY_BYTES);
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "%s is not a valid key of %d bytes: copy it from another node",
+				    conf.secret_key, SEAL_KEY_BYTES);
 	return false;
 }
 

@@ -31,8 +31,9 @@ const json_t *old_nodes_choose(const json_t *nodes, const char *name, const char
 	}
 	if (!name && first)
 		return first;
-	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "the backup has no node '%s': give "
-				    "--as one of %s", name ? name : host, buf_str(&names));
+	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+				    "the backup has no node '%s': use --as with one of %s",
+				    name ? name : host, buf_str(&names));
 	return NULL;
 }
 

@@ -9,7 +9,7 @@
 
 static bool passphrase_refuse(const char *why, struct ctl_error *ret_error)
 {
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "no passphrase: %s", why);
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "cannot get the passphrase: %s", why);
 	return false;
 }
 
@@ -30,7 +30,8 @@ static bool passphrase_read(struct buf *ret, struct ctl_error *ret_error)
 	if (secret_read(STDIN_FILENO, &lines, &line) < 0 ||
 	    strncmp(buf_str(&lines), key, strlen(key)) != 0 ||
 	    strchr(buf_str(&lines), '\n')[1] != '\0')
-		return passphrase_refuse("stdin must have one line of UTF-8, passphrase=…",
+		return passphrase_refuse("stdin must contain one line of UTF-8 text in the form "
+					 "passphrase=…",
 					 ret_error);
 	take_value(&lines, ret);
 	return true;
@@ -42,7 +43,7 @@ static bool passphrase_ask(const char *question, struct buf *ret, struct ctl_err
 	int r = secret_ask(question, &lines);
 
 	if (r < 0)
-		return passphrase_refuse(r == -ENOTTY ? "there is no terminal to ask at, use "
+		return passphrase_refuse(r == -ENOTTY ? "there is no terminal to prompt on; use "
 							"--secret-stdin"
 					 : r == -ENODATA ? "nothing was typed"
 							 : strerror(-r),
@@ -73,14 +74,15 @@ bool passphrase_get_new(const struct cli_call *call, struct buf *ret, struct ctl
 	if (!passphrase_get(call, ret, ret_error))
 		return false;
 	if (count_characters(ret) < PASSPHRASE_MIN) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "the passphrase is too short: "
-					    "give at least %d characters, such as five words",
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "the passphrase is too short: use at least %d "
+					    "characters, for example five words",
 					    PASSPHRASE_MIN);
 		return false;
 	}
 	if (cli_has(call, "secret-stdin"))
 		return true;
-	return passphrase_ask("The same again: ", &again, ret_error) &&
+	return passphrase_ask("Repeat the passphrase: ", &again, ret_error) &&
 	       (strcmp(buf_str(ret), buf_str(&again)) == 0 ||
-		passphrase_refuse("the two that were typed differ", ret_error));
+		passphrase_refuse("the two entries do not match", ret_error));
 }

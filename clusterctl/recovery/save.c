@@ -51,9 +51,11 @@ bool save_store_is_here(const struct save_state *state, struct ctl_error *ret_er
 
 	if (!state->store) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "there is no store for it: clusterctl volume add NAME "
-					    "nfs:SERVER:/EXPORT --for backups adds one, and the "
-					    "setting cluster_backup.store chooses among several");
+					    "there is no backup store for the cluster backup: add "
+					    "one with clusterctl volume add NAME "
+					    "nfs:SERVER:/EXPORT --for backups; if there are "
+					    "several, choose one with the setting "
+					    "cluster_backup.store");
 		return false;
 	}
 	if (!store_answers(path, ret_error))
@@ -72,9 +74,9 @@ static bool take_seal(const json_t *backup, const struct buf *secret_key, struct
 	if (seal_unwrap(field_text(backup, "seal"), secret_key, ret) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the secret key has changed since the passphrase was given: "
-				    "give all nodes the same one, then type clusterctl cluster "
-				    "backup enable");
+				    "the secret key has changed since the passphrase was set: make "
+				    "sure that all nodes have the same key, then run clusterctl "
+				    "cluster backup enable");
 	return false;
 }
 
@@ -145,7 +147,7 @@ static bool make_archive(struct ctl *ctl, const json_t *backup, struct archive_h
 		return false;
 	if (archive_make(ret_head, &contents, &seal, bytes) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot seal the backup");
+	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot encrypt the backup");
 	return false;
 }
 
@@ -218,8 +220,9 @@ static bool thin_and_send(const struct saving *saving, struct ctl_error *ret_err
 	if (!vaults_send(saving->ctl, saving->path, ret_error))
 		return false;
 	if (r < 0)
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "the backup is made, but an old "
-					    "one cannot be removed: %s", buf_str(&why));
+		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
+					    "the backup was created, but an old one could not be "
+					    "removed: %s", buf_str(&why));
 	return r == 0;
 }
 
@@ -264,7 +267,8 @@ static void report_outcome(const struct saving *saving, const char *problem)
 	if (problem)
 		json_object_set_new(request, "problem", json_sprintf("on %s, %s", node, problem));
 	if (!ctl_change(saving->ctl, request, &verdict, &error))
-		ctl_say("Warning: the cluster may not know how its backup went: %s", error.text);
+		ctl_say("Warning: the cluster may not have recorded the result of this backup: %s",
+			error.text);
 	ctl_error_free(&error);
 }
 
@@ -272,8 +276,9 @@ bool save_is_enabled(const struct save_state *state, struct ctl_error *ret_error
 {
 	if (field_true(state->backup, "enabled"))
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "the cluster's own backup is off: "
-				    "type clusterctl cluster backup enable");
+	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+				    "the cluster's own backup is disabled: run clusterctl cluster "
+				    "backup enable");
 	return false;
 }
 

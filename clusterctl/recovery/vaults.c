@@ -48,11 +48,13 @@ bool vaults_send(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
 			continue;
 		if (ok)
 			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-						    "the backup is in the store, but not in the "
-						    "vault %s: %s", field_text(peer, "name"),
+						    "the backup was written to the backup store, "
+						    "but not to vault %s: %s",
+						    field_text(peer, "name"),
 						    buf_str(&why));
 		else
-			ctl_say("The vault %s lacks it, too: %s", field_text(peer, "name"),
+			ctl_say("The backup did not reach vault %s either: %s",
+				field_text(peer, "name"),
 				buf_str(&why));
 		ok = false;
 	}

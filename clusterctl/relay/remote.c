@@ -64,8 +64,9 @@ bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_erro
 			needed = ROLE_ADMINISTRATOR;
 	}
 	if (!is_possible) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "bad-request", "%s cannot be run like that "
-					    "from afar: type it on a node", call->command->words);
+		*ret_error = ctl_error_make(EXIT_USAGE, "bad-request",
+					    "%s cannot be run remotely in this form: run it on a "
+					    "node", call->command->words);
 		return false;
 	}
 	/* The relay that reads its words may end first. */
@@ -106,13 +107,13 @@ json_t *remote_run(const json_t *request, bool outlasts)
 		if (json_is_string(word))
 			argv_add(&argv, json_string_value(word));
 	if (!json_array_size(args) || argv.count != json_array_size(args) + 2)
-		return stream_error("bad-request", "args must be an array of texts");
+		return stream_error("bad-request", "args must be an array of strings");
 	/* A restore or an import takes as long as its disks need. */
 	r = run_program(&run, input, strlen(input), RUN_FOREVER, &result);
 	if (r < 0)
 		return stream_error("not-ready", "clusterctl cannot be run: %s", strerror(-r));
 	if (!result.exited)
-		return stream_error("unknown-outcome", "the command was ended by signal %d",
+		return stream_error("unknown-outcome", "the command was killed by signal %d",
 				    result.status);
 	said = buf_steal_str(&result.errors);
 	wire_text_repair(said);

@@ -33,7 +33,7 @@ static json_t *ask_session(struct ctl *ctl, json_t *request, const json_t *order
 	line = stream_read_line(fd, -1);
 	close(fd);
 	return line ? line : stream_error(order ? "unknown-outcome" : "not-ready",
-					  "no answer came: clusterd has ended, or libvirt hangs");
+					  "no reply: clusterd has stopped, or libvirt is hanging");
 }
 
 static json_t *answer_picture(struct ctl *ctl, const json_t *request)
@@ -120,15 +120,17 @@ json_t *relay_answer_own(struct ctl *ctl, const json_t *request)
 		if (!field_is(request, "do", verbs[i].name))
 			continue;
 		if (!verbs[i].answer)
-			return stream_error("bad-request", "%s does not pass a relay: use the "
-					    "daemon's socket", verbs[i].name);
+			return stream_error("bad-request",
+					    "%s is not available through a relay: use the daemon's "
+					    "socket", verbs[i].name);
 		rest = json_copy((json_t *)request);
 		json_object_del(rest, "id");
 		json_object_del(rest, "do");
 		for (const char *const *key = verbs[i].keys; *key; key++)
 			json_object_del(rest, *key);
 		if (json_object_size(rest))
-			return stream_error("bad-request", "%s has no key '%.60s'", verbs[i].name,
+			return stream_error("bad-request",
+					    "%s does not accept the key '%.60s'", verbs[i].name,
 					    json_object_iter_key(json_object_iter(rest)));
 		return verbs[i].answer(ctl, request);
 	}

@@ -33,7 +33,7 @@ static void say_begun(const json_t *verdict)
 
 	if (*field_text(verdict, "text"))
 		ctl_say("%s", field_text(verdict, "text"));
-	ctl_say("operation %" JSON_INTEGER_FORMAT " has begun; not waiting for it", op);
+	ctl_say("operation %" JSON_INTEGER_FORMAT " has started; not waiting for it", op);
 }
 
 static const char *how_it_ended(const char *outcome)
@@ -43,8 +43,8 @@ static const char *how_it_ended(const char *outcome)
 	if (strcmp(outcome, "cancelled") == 0)
 		return "was cancelled";
 	if (strcmp(outcome, "done") == 0)
-		return "was done before it could be cancelled";
-	return "ended in a way that is not known";
+		return "finished before it could be cancelled";
+	return "ended with an unknown outcome";
 }
 
 static json_t *change_fetch_vm(struct ctl *ctl, const char *name)
@@ -119,8 +119,9 @@ static void say_not_moved(struct ctl *ctl, const json_t *operation)
 	if (field_is(vm, "state", "running") && field_is(vm, "owner_name", from))
 		ctl_say("%s stays on %s", name, from);
 	if (fence_hints_is_unreachable(field_text(operation, "text")))
-		ctl_say("Check that libvirt on %s is reached from %s; another address: clusterctl "
-			"node set %s address=ADDRESS", field_text(operation, "to_name"), from,
+		ctl_say("Check that libvirt on %s is reachable from %s. To use another address: "
+			"clusterctl node set %s address=ADDRESS",
+			field_text(operation, "to_name"), from,
 			field_text(operation, "to_name"));
 	json_decref(vm);
 }

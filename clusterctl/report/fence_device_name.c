@@ -48,11 +48,13 @@ bool fence_named(struct ctl *ctl, const char *name, json_t **ret, struct ctl_err
 		return true;
 	if (*of_node)
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "%s has several fence devices: say which of %s", name,
+					    "%s has several fence devices: specify one of %s", name,
 					    of_node);
 	else
 		*ret_error = ctl_error_no_such(name, "there is no fence device '%s'; %s%s", name,
-					       *all ? "there is " : "clusterctl fence add adds one",
+					       *all ? "available devices: "
+						    : "add one with clusterctl fence "
+					       "add",
 					       all);
 	return false;
 }

@@ -6,43 +6,43 @@
 #include <string.h>
 
 #define IS_REACHED                                                                                 \
-	"Check that the node which asked reaches the device: address, port, network, firewall; if "\
-	"the device is only slow, "
+	"Check that the querying node can reach the device (address, port, network, firewall). " \
+	"If the device is just slow, "
 /* The agent itself gave up: more time for the whole call does not help. */
 static const char is_reached[] = IS_REACHED
-	"add it anew with higher limits among the agent's own parameters (login_timeout=, "
+	"add it again with higher timeouts in the agent's parameters (login_timeout=, "
 	"shell_timeout=, power_timeout=)";
 static const char is_in_time[] = IS_REACHED
-	"clusterctl settings set fence.timeout_s gives it more time";
+	"give it more time with clusterctl settings set fence.timeout_s";
 static const char is_let_in[] =
-	"Check address, user name and password, and whether the device lets this user in that way "
-	"(SSH, telnet, HTTPS; on a BMC IPMI over LAN)";
+	"Check the address, user name and password, and that the device allows this user to log in "
+	"over this protocol (SSH, telnet, HTTPS, or IPMI over LAN on a BMC)";
 static const char has_password[] =
-	"Give the password: fence add has --ask-secret and --secret-stdin for that";
+	"Supply the password: use fence add with --ask-secret or --secret-stdin";
 
 /* Source of what agents say: fail() and fail_usage() of fencing.py of fence-agents. */
 static const struct {
 	const char *said, *advice;
 } table[] = {
 	{ "plug status or plug is not available",
-	  "Check address, user name, password and privileges, on a BMC also lanplus=1 (IPMI 2.0), "
-	  "and the plug of --node NODE=PLUG: agents say this of all of them" },
+	  "Check the address, user name, password, privileges, the plug in --node NODE=PLUG, and "
+	  "on a BMC lanplus=1 (IPMI 2.0): fence agents report this error if any of them is wrong" },
 	{ "You have to set login password", has_password },
 	{ "You have to enter password", has_password },
 	{ "'-h' for usage",
-	  "A parameter is missing, or has a value that the agent does not take: its manual page "
-	  "has them all" },
-	{ "You have to ", "A parameter is missing: the agent's manual page has them all" },
+	  "A parameter is missing, or has a value that the agent does not accept: see the agent's "
+	  "manual page" },
+	{ "You have to ", "A parameter is missing: see the agent's manual page" },
 	{ "connect/login", is_let_in },
 	{ "correct privileges",
-	  "Give that user of the device the right to switch power (on a BMC: OPERATOR)" },
+	  "On the device, give this user permission to control power (on a BMC: OPERATOR)" },
 	{ "Connection lost", is_reached },
 	{ "timed out", is_reached },
 	{ "Timed out", is_reached },
 };
 
 static const char is_of_node[] =
-	"Check the address and the plug of --node NODE=PLUG: they must be those of that node";
+	"Check that the address, and the plug in --node NODE=PLUG, belong to that node";
 
 /* By the key of a message of clusterd. */
 static const struct {
@@ -71,12 +71,13 @@ static const struct {
 	const char *said, *advice;
 } starts[] = {
 	{ "Unable to find any firmware to satisfy",
-	  "It boots by UEFI, and the node has no firmware for that: apt install ovmf there" },
+	  "The VM boots with UEFI, but the node has no matching firmware: run apt install ovmf on "
+	  "the node" },
 	{ "Unable to find 'swtpm",
-	  "It has a TPM, and the node has no program that plays one: apt install swtpm swtpm-tools "
-	  "there" },
+	  "The VM has a TPM, but the node has no TPM emulator: run apt install swtpm swtpm-tools "
+	  "on the node" },
 	{ "could not find capabilities for domaintype=kvm",
-	  "The node has no KVM: switch virtualization on in its firmware (VT-x, AMD-V)" },
+	  "KVM is not available on the node: enable virtualization in its firmware (VT-x, AMD-V)" },
 };
 
 const char *fence_hints_on_starting(const char *said)

@@ -14,7 +14,7 @@ static char *how_asked(const json_t *operation)
 	json_int_t ended_ms = field_number(operation, "ended_ms");
 	char took[TEXT_QUANTITY_SIZE];
 
-	return mem_printf("%s, asked from %s",
+	return mem_printf("%s, queried from %s",
 			  text_format_ms(took, ended_ms > begun_ms ? (uint64_t)(ended_ms - begun_ms)
 								   : 0),
 			  field_text(operation, "to_name"));
@@ -28,13 +28,16 @@ static void report_test_passed(const json_t *operation, const char *how, bool lo
 		   *text = field_text(operation, "text");
 
 	if (!*device)
-		ctl_say("A device that was removed since: %s was %s (%s); it could prove then that "
-			"%s is dead", node, text, how, node);
+		ctl_say("A device that has since been removed: %s was %s (%s); at that time, it "
+			"could have proved that %s was dead after a failure",
+			node, text, how, node);
 	else if (looks_back)
-		ctl_say("%s: %s was %s (%s); it could prove then that %s is dead", device, node,
+		ctl_say("%s: %s was %s (%s); at that time, the device could have proved that %s "
+			"was dead after a failure", device, node,
 			text, how, node);
 	else
-		ctl_say("%s: %s is %s (%s); it can prove that %s is dead", device, node, text, how,
+		ctl_say("%s: %s is %s (%s); after a failure, the device can prove that %s is dead",
+			device, node, text, how,
 			node);
 }
 
@@ -47,8 +50,9 @@ int fence_test_say(struct ctl *ctl, const json_t *operation, bool looks_back, in
 	_cleanup_(freep) char *how = how_asked(operation);
 
 	if (exit != EXIT_OK) {
-		ctl_say("%s: the test of %s for %s failed (%s): %s; it %s prove %sthat %s is dead",
-			ctl_cli.program, *device ? device : "a device that was removed since",
+		ctl_say("%s: the test of %s for %s failed (%s): %s; the device %s prove %sthat %s "
+			"is dead",
+			ctl_cli.program, *device ? device : "a since-removed device",
 			node, how, text, looks_back ? "could not" : "cannot",
 			looks_back ? "then " : "", node);
 		if (advice)

@@ -18,7 +18,7 @@ void show_as_of(struct table *table, const json_t *record)
 	char time[SHOW_TIME_SIZE];
 
 	if (show_is_old(record))
-		show_linef(table, "as of", "%s; what happened since is not known on this node",
+		show_linef(table, "as of", "%s; this node has no newer information",
 			   show_time(time, field_number(record, "as_of_ms")));
 }
 
@@ -67,8 +67,8 @@ static void say_as_of(const json_t *age)
 	char time[SHOW_TIME_SIZE];
 
 	if (show_is_old(age))
-		ctl_say("No quorum here: this is as of %s; what happened since is not known on "
-			"this node.",
+		ctl_say("This node has no quorum: showing the state as of %s, which may be out of "
+			"date.",
 			show_time(time, field_number(age, "as_of_ms")));
 }
 
@@ -86,7 +86,7 @@ static void say_empty(const struct show_list *list, const json_t *status)
 	const char *outside = field_text(json_object_get(status, "standing"), "outside");
 
 	if (*outside)
-		ctl_say("Nothing is known here: %s.", outside);
+		ctl_say("This node has no information: %s.", outside);
 	else
 		ctl_say("%s", list->empty);
 }

@@ -28,9 +28,9 @@ static void lines_of_guest_facts(struct table *table, const json_t *guest)
 	const json_t *one;
 	size_t i;
 
-	show_linef(table, "guest", "by its own word of %s%s",
+	show_linef(table, "guest", "as reported by the guest at %s%s",
 		   show_time(time, field_number(guest, "told_ms")),
-		   field_true(guest, "cut") ? "; it has named more than these" : "");
+		   field_true(guest, "cut") ? "; the list is truncated" : "");
 	show_line(table, "host name", field_text(guest, "host_name"));
 	show_line(table, "os", field_text(guest, "os"));
 	show_line(table, "kernel", field_text(guest, "kernel"));
@@ -51,13 +51,14 @@ void show_vm_guest(struct table *table, const json_t *vm)
 	if (json_is_object(guest))
 		lines_of_guest_facts(table, guest);
 	if (field_is(trouble, "state", "well"))
-		show_line(table, "heartbeat", "watched: its guest agent has answered in this boot");
+		show_line(table, "heartbeat",
+			  "monitored: the guest agent has answered since the guest booted");
 	else if (field_is(trouble, "state", "unwatched") && field_is(vm, "state", "running") &&
 		 !field_is(vm, "on_hang", "tell") && !field_is(vm, "on_hang", "none"))
-		show_line(table, "heartbeat", "not watched until a guest agent answers in it");
+		show_line(table, "heartbeat", "not monitored until a guest agent answers");
 	if (field_number(trouble, "hangs"))
 		show_linef(table, "hangs",
-			   "%" JSON_INTEGER_FORMAT ", the last at %s; next rung: %s",
+			   "%" JSON_INTEGER_FORMAT ", the last at %s; next step: %s",
 			   field_number(trouble, "hangs"),
 			   show_time(time, field_number(trouble, "found_ms")),
 			   *next ? next : "none");

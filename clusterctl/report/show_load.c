@@ -37,14 +37,12 @@ void show_node_load(struct table *table, const json_t *node)
 	if (!json_is_object(load))
 		return;
 	show_linef(table, "load",
-		   "%.1f of %" JSON_INTEGER_FORMAT " cpus busy, %.1f at most; %s "
-		   "of memory free",
+		   "%.1f of %" JSON_INTEGER_FORMAT " CPUs busy, peak %.1f; %s of memory free",
 		   load_processors(load, "cpu"), field_number(load, "cpus"),
 		   load_processors(load, "peak"),
 		   text_format_mib(free_memory, (uint64_t)field_number(load, "free_mib")));
 	show_linef(table, "waits",
-		   "for a cpu %.1f %% of the time, for memory %.1f %%, for disks "
-		   "%.1f %%",
+		   "for a CPU %.1f %% of the time, for memory %.1f %%, for disks %.1f %%",
 		   load_percent(load, "cpu_wait"), load_percent(load, "memory_wait"),
 		   load_percent(load, "io_wait"));
 	show_network(table, load);
@@ -58,8 +56,8 @@ void show_vm_load(struct table *table, const json_t *vm)
 	if (!json_is_object(load))
 		return;
 	show_linef(table, "load",
-		   "%.2f cpus, %.2f at most; waits for one %.1f %% of the time; %s "
-		   "of its node's memory",
+		   "%.2f CPUs, peak %.2f; waits for a CPU %.1f %% of the time; uses %s of its "
+		   "node's memory",
 		   load_processors(load, "cpu"), load_processors(load, "peak"),
 		   load_percent(load, "wait"),
 		   text_format_mib(memory, (uint64_t)field_number(load, "resident_mib")));

@@ -13,7 +13,8 @@
 #define STEP(...) json_array_append_new(steps, json_sprintf(__VA_ARGS__))
 
 static const char parked_step[] =
-	"The VM is started with its processors stopped for this, and is off again afterwards.";
+	"The VM is started with its vCPUs paused for this operation, and powered off again "
+	"afterwards.";
 
 /* "PATH (3 MiB)"; the caller frees it. */
 static char *path_with_size(const char *path)
@@ -23,7 +24,7 @@ static char *path_with_size(const char *path)
 
 	return mem_printf("%s (%s)", path,
 			  stat(path, &st) < 0
-				  ? "its size is not known here"
+				  ? "size unknown on this node"
 				  : text_format_bytes(size, (uint64_t)st.st_blocks * 512));
 }
 
@@ -45,16 +46,18 @@ static void step_of_taking(json_t *steps, const json_t *vm, bool memory, bool fr
 	if (is_parked_for_it(vm))
 		STEP("%s", parked_step);
 	else if (memory)
-		STEP("The guest is paused until its memory is in a file of up to about %s.",
+		STEP("The guest is paused while its memory is saved to a file of up to about %s.",
 		     text_format_mib(size, (uint64_t)mib));
 	else if (!field_is(vm, "state", "running"))
-		STEP("The guest stays paused; the snapshot has its disks as after a power "
+		STEP("The guest stays paused; the snapshot is crash-consistent, as after a power "
 		     "failure.");
 	else if (freeze)
-		STEP("The guest's file systems are frozen for a moment if a guest agent runs in "
-		     "it; else the snapshot has them as after a power failure.");
+		STEP("If a guest agent is running, the guest's file systems are frozen for a "
+		     "moment; otherwise the snapshot is crash-consistent, as after a power "
+		     "failure.");
 	else
-		STEP("The guest runs on; the snapshot has its disks as after a power failure.");
+		STEP("The guest keeps running; the snapshot is crash-consistent, as after a power "
+		     "failure.");
 }
 
 bool snapshot_steps_may_fit(const json_t *vm, struct ctl_error *ret_error)
@@ -95,11 +98,11 @@ void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freez
 		    strncmp(field_text(disk, "target"), "fd", 2) == 0)
 			continue;
 		image = path_with_size(field_text(disk, "source"));
-		STEP("%s: %s stays as it is; a new qcow2 image beside it takes all writes, and can "
-		     "grow as large as the disk.", field_text(disk, "target"), image);
+		STEP("%s: %s stays unchanged; all writes go to a new qcow2 image next to it, which "
+		     "can grow as large as the disk.", field_text(disk, "target"), image);
 	}
-	STEP("The definition, and the variables of UEFI if it has any, are copied beside the first "
-	     "of them.");
+	STEP("The VM's definition and any UEFI variables are copied to the directory of the first "
+	     "of these images.");
 	step_of_taking(steps, vm, memory, freeze);
 }
 
@@ -113,9 +116,9 @@ static void step_of_deleting(json_t *steps, const char *path, const char *what)
 
 static void steps_of_dropping(json_t *steps, const json_t *snapshot)
 {
-	step_of_deleting(steps, field_text(snapshot, "image"), "the memory of then");
-	step_of_deleting(steps, field_text(snapshot, "definition"), "the definition of then");
-	step_of_deleting(steps, field_text(snapshot, "variables"), "the variables of UEFI of then");
+	step_of_deleting(steps, field_text(snapshot, "image"), "the snapshot's saved memory");
+	step_of_deleting(steps, field_text(snapshot, "definition"), "the snapshot's VM definition");
+	step_of_deleting(steps, field_text(snapshot, "variables"), "the snapshot's UEFI variables");
 }
 
 static bool guest_writes_to(const json_t *vm, const char *path)
@@ -138,7 +141,7 @@ static void steps_of_merging(json_t *steps, const json_t *vm, const json_t *snap
 	json_array_foreach(json_object_get(snapshot, "layers"), i, layer) {
 		_cleanup_(freep) char *top = path_with_size(field_text(layer, "top"));
 
-		STEP("%s: %s is merged into %s, which may grow by as much, and is deleted.",
+		STEP("%s: %s is merged into %s (which may grow by that amount) and then deleted.",
 		     field_text(layer, "target"), top, field_text(layer, "below"));
 		changes_images |= guest_writes_to(vm, field_text(layer, "top"));
 	}
@@ -147,20 +150,21 @@ static void steps_of_merging(json_t *steps, const json_t *vm, const json_t *snap
 	else if (!field_is(vm, "state", "running"))
 		STEP("The guest stays paused.");
 	else if (changes_images)
-		STEP("The guest runs on, and is paused for a moment at the end of each disk; for "
-		     "up to its downtime if it writes faster than the merge.");
+		STEP("The guest keeps running, and is paused briefly at the end of each disk's "
+		     "merge. If it writes faster than the merge, the pause can last up to its "
+		     "downtime setting.");
 	else
-		STEP("The guest runs on, and is not paused.");
+		STEP("The guest keeps running and is not paused.");
 }
 
 void snapshot_steps_remove(json_t *steps, const json_t *vm, const json_t *snapshot, bool forget)
 {
 	if (forget)
-		STEP("Nothing is merged, and the images of its disks stay.");
+		STEP("Nothing is merged, and the disk images are kept.");
 	else
 		steps_of_merging(steps, vm, snapshot);
 	steps_of_dropping(steps, snapshot);
-	STEP("%s keeps all its data, and can no longer go back to %s.", field_text(vm, "name"),
+	STEP("%s keeps all its data, but can no longer be reverted to %s.", field_text(vm, "name"),
 	     field_text(snapshot, "name"));
 }
 
@@ -172,7 +176,7 @@ void snapshot_steps_revert(json_t *steps, const json_t *vm, const json_t *snapsh
 
 	json_array_foreach(json_object_get(vm, "snapshots"), s, one) {
 		_cleanup_(freep) char *what =
-			mem_printf("what was written after %s", field_text(one, "name"));
+			mem_printf("the data written after %s", field_text(one, "name"));
 
 		is_reached |= one == snapshot;
 		if (!is_reached)
@@ -183,7 +187,8 @@ void snapshot_steps_revert(json_t *steps, const json_t *vm, const json_t *snapsh
 			steps_of_dropping(steps, one);
 	}
 	json_array_foreach(json_object_get(snapshot, "layers"), l, layer)
-		STEP("%s: a new, empty qcow2 image is made on %s.", field_text(layer, "target"),
+		STEP("%s: a new, empty qcow2 image is created on top of %s.",
+		     field_text(layer, "target"),
 		     field_text(layer, "below"));
 }
 

@@ -103,16 +103,16 @@ static void report_next_step(const char *name, const json_t *vm)
 	_cleanup_(freep) char *retry = show_vm_retry(vm, name);
 
 	if (retry)
-		ctl_say("The cluster goes on: %s.", retry);
+		ctl_say("The cluster keeps trying: %s.", retry);
 	else if (field_is(vm, "state", "failed"))
-		ctl_say("It is not tried again by itself: mend the cause, then clusterctl vm "
-			"start %s", name);
+		ctl_say("The start is not retried automatically: fix the cause, then run "
+			"clusterctl vm start %s", name);
 	else
-		ctl_say("It is started as soon as that is possible.");
+		ctl_say("The VM will be started as soon as possible.");
 	if (field_is(vm, "state", "failed") && *field_text(vm, "image"))
-		ctl_say("To boot it from its disks and lose its saved memory: clusterctl vm start "
-			"%s --cold", name);
-	ctl_say("How it stands: clusterctl vm show %s. To take it out: clusterctl vm stop %s, then "
+		ctl_say("To discard the VM's saved memory and boot it from its disks: clusterctl "
+			"vm start %s --cold", name);
+	ctl_say("To check the VM: clusterctl vm show %s. To remove it: clusterctl vm stop %s, then "
 		"clusterctl vm remove %s", name, name, name);
 }
 
@@ -159,7 +159,7 @@ void start_failure_say(struct ctl *ctl, const json_t *operation, const json_t *c
 	size_t i;
 
 	ctl_say("%s: %s %s (operation %" JSON_INTEGER_FORMAT ")%s", ctl_cli.program, name,
-		is_new ? "is in the cluster now, but its first start failed" : "was not started",
+		is_new ? "was added to the cluster, but its first start failed" : "was not started",
 		field_number(operation, "id"), json_array_size(causes) ? ":" : "");
 	json_array_foreach(lines, i, line) {
 		const char *advice = fence_hints_on_starting(json_string_value(line));

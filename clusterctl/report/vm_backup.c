@@ -76,7 +76,7 @@ static void line_of_replica(struct table *table, const json_t *replica)
 	buf_printf(&line, "at %s, %s%s; %s%s", field_text(replica, "peer"),
 		   every_s ? "every " : "each backup",
 		   every_s ? text_format_ms(time, (uint64_t)every_s * 1000) : "",
-		   age ? "newest point " : "no point yet", age ? age : "");
+		   age ? "newest restore point " : "no restore point yet", age ? age : "");
 	if (field_true(replica, "paused"))
 		buf_append_str(&line, "; paused");
 	else if (total > 0)
@@ -104,7 +104,7 @@ void vm_backup_lines(struct table *table, const json_t *vm)
 			   field_text(backup, "spoilt"));
 	else
 		show_line(table, "last backup",
-			  "none yet since it was added; vm backup list shows earlier ones");
+			  "none since the VM was added; vm backup list shows earlier ones");
 	if (json_is_object(json_object_get(backup, "job")))
 		line_of_job(table, json_object_get(backup, "job"));
 	json_array_foreach(json_object_get(json_object_get(vm, "site"), "replicas"), i, replica)

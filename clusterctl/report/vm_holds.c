@@ -37,11 +37,11 @@ static void note_clones(json_t *notes, const json_t *vm, const json_t *vms)
 	if (n > CLONES_NAMED)
 		buf_printf(&names, " and %zu more", n - CLONES_NAMED);
 	if (n)
-		NOTE("It stays a template, and keeps its disks, while linked clones are built on "
-		     "them: %s", buf_str(&names));
+		NOTE("The VM must remain a template and keep its disks while linked clones depend "
+		     "on them: %s", buf_str(&names));
 	else if (vms)
-		NOTE("No linked clone is built on it; clusterctl vm set %s template=no lets it "
-		     "start", field_text(vm, "name"));
+		NOTE("No linked clone depends on this template; to allow it to start, run "
+		     "clusterctl vm set %s template=no", field_text(vm, "name"));
 }
 
 static void note_unfinished(json_t *notes, const json_t *vm, const json_t *snapshot)
@@ -50,29 +50,32 @@ static void note_unfinished(json_t *notes, const json_t *vm, const json_t *snaps
 	bool merges = field_is(snapshot, "state", "merging");
 
 	if (field_true(snapshot, "stalled"))
-		NOTE("The %s of its snapshot %s is stalled: %s", merges ? "removal" : "taking",
+		NOTE("The %s of snapshot %s has stalled: %s", merges ? "removal" : "taking",
 		     name, field_text(snapshot, "text"));
 	if (!merges && field_true(snapshot, "stalled"))
-		NOTE("It cannot be changed, paused or moved until it is stopped and started");
+		NOTE("The VM cannot be changed, paused or moved until it is stopped and started "
+		     "again");
 	else if (!merges)
-		NOTE("Its snapshot %s is being taken; until then it cannot be changed, paused or "
-		     "moved", name);
+		NOTE("Snapshot %s is being taken; until that finishes, the VM cannot be changed, "
+		     "paused or moved", name);
 	else if (field_is(vm, "action", "snapshot"))
-		NOTE("Its snapshot %s is being merged; until then it cannot be changed, paused or "
-		     "moved. clusterctl vm cancel %s ends the merge", name, own);
+		NOTE("Snapshot %s is being merged; until that finishes, the VM cannot be changed, "
+		     "paused or moved. To cancel the merge, run clusterctl vm cancel %s",
+		     name, own);
 	else
-		NOTE("It gets no other snapshot and no clone until %s is wholly removed: by its "
-		     "next start, or by clusterctl vm snapshot remove %s %s", name, own, name);
+		NOTE("No new snapshot or clone is possible until %s is completely removed, either "
+		     "at the VM's next start or with clusterctl vm snapshot remove %s %s",
+		     name, own, name);
 }
 
 static void note_disk_move(json_t *notes, const json_t *vm, const json_t *move)
 {
 	if (field_true(move, "stalled"))
-		NOTE("libvirt has lost track of its disk %s; it cannot be changed, paused or moved "
-		     "until it is stopped and started", field_text(move, "target"));
+		NOTE("libvirt has lost track of disk %s; the VM cannot be changed, paused or moved "
+		     "until it is stopped and started again", field_text(move, "target"));
 	else
-		NOTE("Its disk %s is being moved to %s; until then it cannot be started, changed, "
-		     "paused or migrated. clusterctl vm cancel %s ends that",
+		NOTE("Disk %s is being moved to %s; until that finishes, the VM cannot be started, "
+		     "changed, paused or migrated. To cancel the move, run clusterctl vm cancel %s",
 		     field_text(move, "target"), field_text(move, "to"), field_text(vm, "name"));
 }
 
@@ -82,14 +85,14 @@ void vm_holds_explain(json_t *notes, const json_t *vm, const json_t *vms)
 	size_t i;
 
 	if (field_true(vm, "is_template")) {
-		NOTE("It is a template, and never starts: see clusterctl vm clone");
+		NOTE("This VM is a template and never starts: see clusterctl vm clone");
 		note_clones(notes, vm, vms);
 	}
 	if (json_is_object(json_object_get(vm, "disk_move")))
 		note_disk_move(notes, vm, json_object_get(vm, "disk_move"));
 	else if (field_true(vm, "parked"))
-		NOTE("It needs a node only for work on its snapshots, with its processors stopped; "
-		     "it cannot be started until that is over");
+		NOTE("The VM needs a node only for a snapshot operation, during which its vCPUs "
+		     "are paused; it cannot be started until that finishes");
 	json_array_foreach(json_object_get(vm, "snapshots"), i, snapshot)
 		if (!field_is(snapshot, "state", "ready"))
 			note_unfinished(notes, vm, snapshot);

@@ -25,9 +25,9 @@ static bool connect_cards(struct foreign *foreign, const struct copy *copy,
 		if (wish->bridge && wish->avoids_own_network &&
 		    strcmp(wish->bridge, there ? there : nic.source) == 0)
 			return site_refuse(ret_error, "invalid",
-					   "%s is a network of %s itself, so two "
-					   "machines would have the same address: choose another "
-					   "network, or add --same-network",
+					   "%s is also used by the real %s, so two machines would "
+					   "have the same address: choose another network, or add "
+					   "--same-network",
 					   wish->bridge, copy->name);
 		if (wish->bridge || there)
 			domain_import_set_nic(foreign, at - 1, wish->bridge ? wish->bridge : there);
@@ -46,7 +46,7 @@ static void drop_other_disks(struct restore *restore, struct foreign *foreign,
 
 		if (!*disk->source || restore_disk(restore, disk->target))
 			continue;
-		ctl_say("- %s (%s) is left out: the point has no copy of it", disk->source,
+		ctl_say("- %s (%s) is left out: the restore point has no copy of it", disk->source,
 			disk->target);
 		domain_import_drop_disk(foreign, disk->target);
 	}
@@ -63,7 +63,7 @@ static bool suit_definition(struct restore *restore, const struct copy *copy,
 
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0 ||
 	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
-		return site_refuse(ret_error, "invalid", "the definition in %s is not taken: %s",
+		return site_refuse(ret_error, "invalid", "the definition in %s was rejected: %s",
 				   wish->point, why);
 	if (!connect_cards(foreign, copy, wish, ret_error))
 		return false;
@@ -109,15 +109,17 @@ static bool has_kernel(const struct restore *restore, struct ctl_error *ret_erro
 
 	if (*wanted && (!*given || (strstr(restore->definition, "<initrd>") &&
 				    !strstr(restore->import.xml, "<initrd>")))) {
-		site_refuse(ret_error, "invalid", "it starts the kernel %s, and a peer may not "
-			    "name that file or its <initrd>: both must be at this site, in one "
-			    "directory of a volume that is no VM's, and must be a kernel and a "
-			    "cpio archive or compressed file", wanted);
+		site_refuse(ret_error, "invalid",
+			    "the VM boots the kernel %s, but a peer's VM is not allowed to use "
+			    "that file or its <initrd>. Both must be at this site, in the same "
+			    "directory on a volume, outside any VM's directory, and must be a "
+			    "kernel and a cpio archive or compressed file", wanted);
 		return restore_offer_trust(restore, ret_error);
 	}
 	return !*given || access(given, F_OK) == 0 ||
-	       site_refuse(ret_error, "invalid", "it starts the kernel %s, which is not sent: copy "
-			   "that and its <initrd> to the same place at this site", given);
+	       site_refuse(ret_error, "invalid",
+			   "the VM boots the kernel %s, which is not replicated: copy the kernel "
+			   "and its <initrd> to the same paths at this site", given);
 }
 
 bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *copy,
@@ -139,13 +141,14 @@ bool arrival_open(struct arrival *arrival, struct ctl *ctl, const struct copy *c
 	    !suit_definition(restore, copy, wish, ret_error))
 		return false;
 	if (strcmp(restore->found.point->uuid, copy->uuid) != 0)
-		return site_refuse(ret_error, "invalid", "%s is a point of another VM",
+		return site_refuse(ret_error, "invalid", "%s is a restore point of another VM",
 				   wish->point);
 	if (!wish->as)
 		overlook_itself(restore, copy);
 	if (!wish->as && site_find(restore->import.vms, "name", copy->name))
-		return site_refuse(ret_error, "exists", "another VM of this cluster is called %s: "
-				   "clusterctl vm rename frees the name", copy->name);
+		return site_refuse(ret_error, "exists",
+				   "another VM in this cluster is named %s: rename it with "
+				   "clusterctl vm rename", copy->name);
 	restore->keeps_genid = wish->keeps_genid;
 	restore->is_of_peer = true;
 	restore->own = wish->own ? field_text(wish->own, "xml") : NULL;
@@ -184,8 +187,9 @@ bool arrival_could_start(struct ctl *ctl, const json_t *verdict, struct ctl_erro
 	if (!ctl_ask_object(ctl, ctl_request("status"), &status, ret_error))
 		return false;
 	if (json_is_object(json_object_get(json_object_get(status, "cluster"), "halt")))
-		return site_refuse(ret_error, "wrong-state", "the VM would not start, because that "
-				   "cluster is stopped: type clusterctl cluster start there");
+		return site_refuse(ret_error, "wrong-state",
+				   "the VM would not start, because that cluster is stopped: run "
+				   "clusterctl cluster start there");
 	/* A plan that leaves the VM waiting is no refusal, and only its text tells. */
 	return !strstr(text, " would wait ") ||
 	       site_refuse(ret_error, "no-capacity", "the VM would not start: %.*s",
@@ -200,11 +204,12 @@ bool arrival_put_tpm(const struct arrival *arrival, char *directory, struct ctl_
 
 	if (!own || !restore->tpm.len) {
 		if (strstr(restore->import.xml, "<tpm"))
-			ctl_say("- the state of its TPM does not come along: have the recovery key "
-				"at hand");
+			ctl_say("- its TPM state is not transferred: have the guest's recovery key "
+				"ready");
 		return true;
 	}
 	r = restore_tpm_put(own, &restore->tpm, &copy, &before);
-	return r == 0 || site_refuse(ret_error, "invalid", "the state of its TPM cannot be written "
-				     "to %s: %s", own, strerror(-r));
+	return r == 0 || site_refuse(ret_error, "invalid",
+				     "cannot write the VM's TPM state to %s: %s",
+				     own, strerror(-r));
 }

@@ -52,8 +52,8 @@ char *bridges_of_call(const struct cli_call *call, struct ctl_error *ret_error)
 		if (!is_good) {
 			*ret_error =
 				ctl_error_make(EXIT_USAGE, "invalid",
-					       "--bridge is a pair like br7=br0, and names each "
-					       "bridge of a site once: not '%s'",
+					       "--bridge must be a pair like br7=br0, with each "
+					       "bridge of a site used only once, not '%s'",
 					       text);
 			return NULL;
 		}
@@ -98,9 +98,9 @@ json_t *bridges_needed(const json_t *essence, const char *pairs, struct ctl_erro
 			continue;
 		if (other) {
 			site_refuse(ret_error, "invalid",
-				    "%s and %s would both be %s there, and the "
-				    "way back could not tell them apart: give %s another bridge "
-				    "there",
+				    "%s and %s would both map to %s at the other site, and could "
+				    "not be told apart when switching back: map %s to another "
+				    "bridge",
 				    here, other, here, here);
 			return NULL;
 		}

@@ -86,7 +86,8 @@ const struct backup_point *copy_choose(const struct copy *copy, const char *type
 	if (point)
 		site_refuse(ret_error, "invalid", "%s: %s", point->name, point->flaw);
 	else
-		site_refuse(ret_error, "no-such", "no point of %s has arrived from %s", copy->name,
+		site_refuse(ret_error, "no-such",
+			    "no restore point of %s has arrived from %s", copy->name,
 			    copy_sender(copy));
 	return NULL;
 }
@@ -181,11 +182,11 @@ static struct ctl_error namesakes_error(const struct copies *copies, const char 
 		const struct backup_point *newest = copy_newest(copy);
 
 		buf_printf(&list, "%s%s from %s (%s%s)", list.len ? ", " : "", copy->uuid,
-			   copy_sender(copy), newest ? "newest point " : "no point",
+			   copy_sender(copy), newest ? "newest restore point " : "no restore point",
 			   newest ? newest->name : "");
 	}
 	return ctl_error_make(EXIT_USAGE, "invalid",
-			      "several copies are called %s: name one by its uuid: %s", name,
+			      "several copies are named %s: specify one by its UUID: %s", name,
 			      buf_str(&list));
 }
 
@@ -204,12 +205,13 @@ struct copy *copies_find(const struct site *site, const char *name, struct copie
 			found = copy;
 	}
 	if (found && ret->trouble.text && !is_in_present_store(found))
-		ctl_say("Warning: there may be newer points, but %s", ret->trouble.text);
+		ctl_say("Warning: there may be newer restore points, but %s", ret->trouble.text);
 	if (found || refuse_for_trouble(ret, ret_error))
 		return found;
 	if (site_find(site->vms, "name", name))
-		site_refuse(ret_error, "no-such", "%s is a VM of this cluster, and no peer has "
-			    "sent a copy of it: type this command at the site of its replica",
+		site_refuse(ret_error, "no-such",
+			    "%s belongs to this cluster, and no peer has sent a copy of it: run "
+			    "this command at the site that holds its replica",
 			    name);
 	else
 		site_refuse(ret_error, "no-such", "no peer has sent a copy of '%s' here yet: "
@@ -225,7 +227,8 @@ struct copy *copies_find_of(const struct site *site, const json_t *peer, const c
 	if (ret->n && ret->items[0].peer == peer)
 		return &ret->items[0];
 	if (!refuse_for_trouble(ret, ret_error))
-		site_refuse(ret_error, "no-such", "no point of that VM has arrived from this peer");
+		site_refuse(ret_error, "no-such",
+			    "no restore point of that VM has arrived from this peer");
 	return NULL;
 }
 

@@ -53,11 +53,11 @@ static void refuse_volume(const struct site *site, const json_t *volumes, const 
 	size_t i;
 
 	json_array_foreach(volumes, i, volume)
-		buf_printf(&others, "%s%s", i ? ", " : ": choose among ",
+		buf_printf(&others, "%s%s", i ? ", " : ": choose one of ",
 			   field_text(volume, "name"));
 	site_refuse(ret_error, "not-ready",
 		    site_find(site->volumes, "name", name)
-			    ? "the volume %s takes no files of VMs, or is not mounted%s"
+			    ? "volume %s cannot hold VM files, or is not mounted%s"
 			    : "there is no volume %s%s", name, buf_str(&others));
 }
 
@@ -90,8 +90,9 @@ const json_t *copy_volume_choose(const struct site *site, const json_t *volumes,
 		}
 	}
 	if (!chosen)
-		site_refuse(ret_error, "not-ready", "there is no volume with files that the disks "
-			    "could go to: clusterctl volume add adds one");
+		site_refuse(ret_error, "not-ready",
+			    "there is no volume that can hold the disks as files: add one with "
+			    "clusterctl volume add");
 	return chosen;
 }
 

@@ -15,10 +15,10 @@
 static const struct {
 	const char *file, *work;
 } locks[] = {
-	[SITE_LOCK_SWITCH] = { ".lock-switch", "another switch of the VM is at work" },
+	[SITE_LOCK_SWITCH] = { ".lock-switch", "another switch of the VM is in progress" },
 	[SITE_LOCK_TAKEOVER] = { BACKUP_TAKEOVER_LOCK, "the VM is being taken over" },
 	[SITE_LOCK_STANDBY] = { ".lock-standby", "its standby disks are being written" },
-	[SITE_LOCK_POINTS] = { NULL, "old points of the VM are being removed" },
+	[SITE_LOCK_POINTS] = { NULL, "old restore points of the VM are being removed" },
 };
 
 static int lock_file(const char *vm_path, const char *file, int *ret_fd, struct buf *why)

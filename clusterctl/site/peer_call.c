@@ -20,7 +20,8 @@ static bool load_identity(struct peer_identity *ret, struct ctl_error *ret_error
 
 	conf_of_node(&conf, ignored);
 	return peer_identity_load(conf.secret_key, ret, &why) == 0 ||
-	       site_refuse(ret_error, "denied", "only root on a node speaks for the cluster: %s",
+	       site_refuse(ret_error, "denied",
+			   "only root on a node can contact a peer on behalf of the cluster: %s",
 			   buf_str(&why));
 }
 

@@ -116,9 +116,11 @@ static void choose_priority(json_t *settings, const struct peer_settings_scene *
 	if (*field_text(scene->own, "priority"))
 		given = field_text(scene->own, "priority");
 	if (strcmp(sent, given) != 0)
-		ctl_say("- its priority is %s, not %s: %s; clusterctl vm set changes that", given,
-			sent, scene->own ? "this cluster's own record says so"
-					 : "a VM of a peer must not stop VMs of this cluster");
+		ctl_say("- its priority is %s instead of %s, because %s; you can change it with "
+			"clusterctl vm set", given,
+			sent, scene->own ? "this cluster's own record of the VM takes precedence"
+					 : "a peer's VM must not cause this cluster's VMs to be "
+					   "stopped");
 	json_object_set_new(settings, "priority",
 			    json_string(strcmp(given, "medium") == 0 ? "" : given));
 }
@@ -145,10 +147,11 @@ json_t *peer_settings_choose(const json_t *settings, const struct peer_settings_
 	json_t *chosen = json_copy((json_t *)settings);
 
 	leave_out(chosen, of_site, ARRAY_SIZE(of_site),
-		  "are left out, because they name nodes or a volume of the other site");
+		  "are left out, because they refer to nodes or a volume of the other site");
 	choose_priority(chosen, scene);
 	if (scene->is_test) {
-		leave_out(chosen, of_original, ARRAY_SIZE(of_original), "are not for a test");
+		leave_out(chosen, of_original, ARRAY_SIZE(of_original),
+			  "are left out of a test VM");
 		return chosen;
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(labelled); i++) {
@@ -159,7 +162,7 @@ json_t *peer_settings_choose(const json_t *settings, const struct peer_settings_
 	own_after = list_of(scene->own, "after");
 	choose_list(chosen, scene, "after", own_after, is_name_of_local_vm, &left);
 	if (left.len)
-		ctl_say("- these settings are left out, because they would tie it to VMs that the "
-			"other site has not sent:%s", buf_str(&left));
+		ctl_say("- these settings are left out, because they would tie the VM to VMs that "
+			"did not come from the other site:%s", buf_str(&left));
 	return chosen;
 }

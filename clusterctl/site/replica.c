@@ -38,8 +38,9 @@ json_t *replica_to_cluster(const json_t *vm, struct ctl_error *ret_error)
 	json_array_foreach(replicas_of(vm), i, replica)
 		if (!field_true(replica, "vault"))
 			return replica;
-	site_refuse(ret_error, "wrong-state", "%s has no replica in another cluster: clusterctl "
-		    "replica add %s --to PEER", field_text(vm, "name"), field_text(vm, "name"));
+	site_refuse(ret_error, "wrong-state",
+		    "%s has no replica in another cluster: add one with clusterctl replica add %s "
+		    "--to PEER", field_text(vm, "name"), field_text(vm, "name"));
 	return NULL;
 }
 
@@ -56,8 +57,9 @@ bool replica_ask_vm(struct ctl *ctl, const char *name, json_t **vm, struct ctl_e
 	if (!copies.n)
 		return false;
 	ctl_error_free(ret_error);
-	return site_refuse(ret_error, "no-such", "%s belongs to %s, and only its replica is here: "
-			   "type this command there", name, copy_sender(&copies.items[0]));
+	return site_refuse(ret_error, "no-such",
+			   "%s belongs to %s, and only its replica is here: run this command at "
+			   "that site", name, copy_sender(&copies.items[0]));
 }
 
 bool replica_side_is(const json_t *vm, const char *state)
@@ -117,20 +119,20 @@ bool replica_can_sync(const json_t *vm, const char *peer, struct ctl_error *ret_
 	size_t i;
 
 	if (peer ? !replica_to(vm, peer) : !json_array_size(replicas_of(vm)))
-		return site_refuse(ret_error, "wrong-state", "%s has no replica%s%s: clusterctl "
-				   "replica add %s --to PEER", name, peer ? " at " : "",
+		return site_refuse(ret_error, "wrong-state",
+				   "%s has no replica%s%s: add one with clusterctl replica add %s "
+				   "--to PEER", name, peer ? " at " : "",
 				   peer ? peer : "", name);
 	if (replica_side_is(vm, "away"))
 		return site_refuse(ret_error, "wrong-state",
-				   "%s is away: its points are made at the "
-				   "other site",
+				   "%s is away: its restore points are created at the other site",
 				   name);
 	json_array_foreach(replicas_of(vm), i, replica)
 		if (is_meant(replica, peer))
 			return true;
 	return site_refuse(ret_error, "wrong-state",
-			   "the replica of %s is paused: clusterctl replica "
-			   "resume %s, or after a failover clusterctl replica protect %s",
+			   "replication of %s is paused: run clusterctl replica resume %s or, "
+			   "after a failover, clusterctl replica protect %s",
 			   name, name, name);
 }
 
@@ -190,7 +192,7 @@ static char *obstacle_of(const json_t *vm, const json_t *replica, const json_t *
 	if (!field_true(vm, "current"))
 		return mem_strdup("the cluster has no quorum");
 	if (!field_true(peer, "reached"))
-		return mem_printf("it does not answer: %s", field_text(peer, "problem"));
+		return mem_printf("the peer does not answer: %s", field_text(peer, "problem"));
 	if (!field_is(replica, "there", "none") && !field_is(replica, "there", "away"))
 		return mem_strdup(field_text(json_object_get(vm, "site"), "problem"));
 	return NULL;
@@ -230,14 +232,14 @@ static bool await_arrival(struct ctl *ctl, const char *name, json_t **vm, const 
 		if (clock_ms() - free_ms > OBSTACLE_MS ||
 		    (failed > failures && failed >= FAILURES_MIN))
 			return site_refuse(ret_error, "not-ready",
-					   "the point of %s has not reached "
-					   "%s, and the cluster goes on trying: %s",
+					   "the restore point of %s has not reached %s yet, and "
+					   "the cluster keeps trying: %s",
 					   name, peer,
 					   obstacle ? obstacle : field_text(replica, "problem"));
 		if (!field_true(replica, "pending") && !obstacle)
 			return site_refuse(ret_error, "not-ready",
-					   "the store has no point of %s to "
-					   "send: clusterctl vm backup list %s",
+					   "the backup store has no restore point of %s to send: "
+					   "see clusterctl vm backup list %s",
 					   name, name);
 		show_progress(ctl, replica);
 		if (!site_pause(ctl, ret_error) || !site_ask_vm(ctl, name, vm, ret_error))

@@ -55,7 +55,7 @@ bool site_refresh(struct site *site, struct ctl_error *ret_error)
 		return false;
 	return field_true(status ? status : json_array_get(vms, 0), "current") ||
 	       site_refuse(ret_error, "no-quorum",
-			   "the cluster has no quorum, and does not know which VMs run");
+			   "the cluster has no quorum, so it does not know which VMs are running");
 }
 
 json_t *site_find(const json_t *records, const char *key, const char *text)
@@ -74,8 +74,9 @@ json_t *site_get_peer(const struct site *site, const char *name, struct ctl_erro
 	json_t *peer = site_find(site->peers, "name", name);
 
 	if (!peer)
-		*ret_error = ctl_error_no_such(name, "there is no peer '%s': clusterctl peer list "
-						     "shows all", name);
+		*ret_error = ctl_error_no_such(name,
+					       "there is no peer '%s': clusterctl peer list shows "
+					       "all peers", name);
 	return peer;
 }
 
@@ -84,16 +85,18 @@ const char *site_store(const struct site *site, const char *name, struct ctl_err
 	const json_t *volume = site_find(site->volumes, "name", name);
 
 	if (!field_true(volume, "for_backups")) {
-		site_refuse(ret_error, "not-ready", "there is no volume for backups: clusterctl "
-			    "volume add NAME nfs:SERVER:/EXPORT --for backups adds one");
+		site_refuse(ret_error, "not-ready",
+			    "there is no volume for backups: add one with clusterctl volume add "
+			    "NAME nfs:SERVER:/EXPORT --for backups");
 		return NULL;
 	}
 	if (!store_answers(field_text(volume, "target"), ret_error))
 		return NULL;
 	if (new_disk_volume_is_mounted(volume))
 		return field_text(volume, "target");
-	site_refuse(ret_error, "not-ready", "the store %s is not mounted on this node: clusterctl "
-		    "volume show %s says why", name, name);
+	site_refuse(ret_error, "not-ready",
+		    "backup store %s is not mounted on this node: run clusterctl volume show %s to "
+		    "see why", name, name);
 	return NULL;
 }
 
@@ -102,7 +105,7 @@ static bool is_in_time(const struct ctl *ctl, struct ctl_error *ret_error)
 	if (!ctl->end_ms || clock_ms() < ctl->end_ms)
 		return true;
 	ctl_error_free(ret_error);
-	return site_refuse(ret_error, "unknown-outcome", "the time of --timeout has run out");
+	return site_refuse(ret_error, "unknown-outcome", "the command timed out (--timeout)");
 }
 
 bool site_pause(struct ctl *ctl, struct ctl_error *ret_error)
@@ -182,8 +185,9 @@ bool site_await(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_er
 		return false;
 	if (wait_exit(operation, false) == EXIT_OK)
 		return true;
-	return site_refuse(ret_error, "not-ready", "operation %" JSON_INTEGER_FORMAT " (%s of %s) "
-			   "has not succeeded: %s", field_number(verdict, "op"),
+	return site_refuse(ret_error, "not-ready",
+			   "operation %" JSON_INTEGER_FORMAT " (%s of %s) did not succeed: %s",
+			   field_number(verdict, "op"),
 			   field_text(operation, "kind"), field_text(operation, "vm_name"),
 			   field_text(operation, *field_text(operation, "text") ? "text"
 										: "outcome"));

@@ -140,8 +140,8 @@ static int check_room(struct update *update, uint64_t reserve)
 	if (!needed || needed + reserve <= there)
 		return 0;
 	return backup_fail(update->why, -ENOSPC,
-			   "the disks need %s on %s, which has %s left and "
-			   "keeps %s free: make room, or choose another volume",
+			   "the disks need %s on %s, which has %s free and must keep %s in "
+			   "reserve: free up space, or choose another volume",
 			   text_format_bytes(texts[0], needed), update->volume,
 			   text_format_bytes(texts[1], there),
 			   text_format_bytes(texts[2], reserve));
@@ -170,7 +170,7 @@ static int write_disk(const struct standby_disk *disk, struct buf *why)
 	if (!disk->delta)
 		return 0;
 	if (disk->is_new && new_disk_create(disk->path, format, disk->disk->size, true, &said) < 0)
-		return backup_fail(why, -EIO, "%s cannot be made: %s", disk->path, said);
+		return backup_fail(why, -EIO, "cannot create %s: %s", disk->path, said);
 	job_step(backup_delta_bytes(disk->delta, 0), "writing standby disk %s", disk->disk->target);
 	r = backup_image_reopen_as(disk->path, format, &image, why);
 	if (r == 0)
@@ -220,7 +220,7 @@ static int make_directories(struct update *update)
 
 	for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
 		if (mkdir(paths[i], 0700) < 0 && errno != EEXIST)
-			return backup_fail(update->why, -errno, "%s cannot be made: %s", paths[i],
+			return backup_fail(update->why, -errno, "cannot create %s: %s", paths[i],
 					   strerror(errno));
 	return 0;
 }
@@ -289,7 +289,7 @@ bool standby_update(struct ctl *ctl, const char *volume, const struct backup_poi
 	if (r == -EBADMSG && base)
 		r = take_step(volume, NULL, point, reserve, &why);
 	if (r == -EBADMSG)
-		buf_append_str(&why, "; --point chooses an earlier one");
+		buf_append_str(&why, "; choose an earlier restore point with --point");
 	if (r < 0)
 		*ret_error = store_error(r, &why);
 	return r == 0;

@@ -233,7 +233,7 @@ static int stage_file(const struct takeover *takeover, const struct restore_file
 	else
 		r = backup_file_read(file->copy.image.path, VARIABLES_MAX, &content)
 			    ?: backup_file_write(to, buf_str(&content), content.len);
-	return r < 0 ? backup_fail(why, r, "%s cannot be made: %s", file->path, strerror(-r)) : 0;
+	return r < 0 ? backup_fail(why, r, "cannot create %s: %s", file->path, strerror(-r)) : 0;
 }
 
 static bool make_files(struct takeover *takeover, const json_t *volume,
@@ -282,10 +282,10 @@ static bool await_old_vm(struct takeover *takeover, struct ctl_error *ret_error)
 		return true;
 	return site_refuse(
 		ret_error, "wrong-state",
-		"the old %s has snapshots or saved memory, which "
-		"fit only its old disks: remove them with clusterctl vm snapshot remove %s "
-		"SNAPSHOT (vm stop --force drops the memory, unless the VM has failed), or that VM "
-		"with clusterctl vm remove %s, which leaves its disks",
+		"the old VM %s has snapshots or saved memory, which are only valid with its old "
+		"disks. Remove them with clusterctl vm snapshot remove %s SNAPSHOT (vm stop "
+		"--force discards the memory, unless the VM has failed), or remove that VM with "
+		"clusterctl vm remove %s, which keeps its disks",
 		name, name, name);
 }
 
@@ -326,7 +326,8 @@ static bool peer_still_agrees(const struct takeover *takeover, struct ctl_error 
 		return true;
 	if (is_handed ? field_is(word, "there", "away") : !field_is(word, "there", "runs"))
 		return true;
-	return site_refuse(ret_error, "wrong-state", "%s %s %s by now, so it is not started twice",
+	return site_refuse(ret_error, "wrong-state",
+			   "%s now %s %s, so the VM is not started a second time",
 			   copy_sender(copy), is_handed ? "keeps" : "runs", copy->name);
 }
 
@@ -343,8 +344,9 @@ static bool define_vm(struct takeover *takeover, struct ctl_error *ret_error)
 	if (!site_ask_vm(takeover->ctl, takeover->copy->uuid, &takeover->vm, ret_error))
 		return false;
 	if (!is_away(takeover->vm))
-		return site_refuse(ret_error, "wrong-state", "%s was told to stay meanwhile, with "
-				   "its old disks", takeover->copy->name);
+		return site_refuse(ret_error, "wrong-state",
+				   "%s was kept with its old disks by replica stay in the meantime",
+				   takeover->copy->name);
 	if (field_true(takeover->note, "adds") && note_is_of_vm(takeover))
 		return true;
 	return send_definition(takeover, false, ret_error) &&
@@ -355,7 +357,8 @@ static bool define_vm(struct takeover *takeover, struct ctl_error *ret_error)
 static void name_files(const struct takeover *takeover, struct ctl_error *error)
 {
 	const json_t *first = json_array_get(json_object_get(takeover->note, "files"), 0);
-	char *text = mem_printf("%s; %s and its other new files stay for the next try", error->text,
+	char *text = mem_printf("%s; %s and the VM's other new files are kept for the next attempt",
+				error->text,
 				field_text(first, "path"));
 
 	free(error->own);
@@ -386,7 +389,7 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 	if (!volume || !arrival_open(&takeover->arrival, ctl, copy, &wanted, ret_error))
 		return false;
 	if (note_has_files(takeover)) {
-		ctl_say("It gets the files that an earlier try has made.");
+		ctl_say("Reusing the files that an earlier attempt created.");
 		free(restore->import.xml);
 		restore->import.xml = mem_strdup(field_text(takeover->note, "xml"));
 		json_object_set_new(takeover->note, "starts", json_boolean(wish->starts));
@@ -428,7 +431,8 @@ static void say_changed_settings(const struct takeover *takeover)
 	if (old_vm(takeover) && site_ask_vm(takeover->ctl, takeover->copy->uuid, &vm, &error))
 		settings_compare(takeover->vm, vm, NULL, &changed);
 	if (changed.len)
-		ctl_say("- it had these settings here, and now has those of the other site:%s",
+		ctl_say("- its settings now come from the other site; at this site it previously "
+			"had:%s",
 			buf_str(&changed));
 }
 
@@ -521,9 +525,10 @@ static bool has_wished_point(const struct takeover *takeover, struct ctl_error *
 	const char *name = takeover->copy->name;
 
 	return takeover->wish->is_handed || !*point || strcmp(point, taken) == 0 ||
-	       site_refuse(ret_error, "wrong-state", "%s belongs to this site already%s%s: to go "
-			   "to that point, stop it, and type clusterctl vm backup restore %s %s "
-			   "--in-place", name, *taken ? ", and was made of " : "", taken, name,
+	       site_refuse(ret_error, "wrong-state",
+			   "%s already belongs to this site%s%s: to use the requested restore "
+			   "point, stop the VM and run clusterctl vm backup restore %s %s "
+			   "--in-place", name, *taken ? ", and was created from " : "", taken, name,
 			   point);
 }
 
@@ -538,21 +543,21 @@ static bool reach_record(struct takeover *takeover, struct ctl_error *ret_error)
 		return false;
 	if (*field_text(word, "peer") && !field_is(word, "peer", copy_sender(copy)))
 		return site_refuse(ret_error, "wrong-state",
-				   "%s has its replica in another cluster", copy->name);
+				   "%s is replicated to a different cluster", copy->name);
 	if (word && !is_away(takeover->vm)) {
 		if (!note_is_of_vm(takeover))
 			json_decref(steal_ptr(takeover->note));
 		if (takeover->note || (*field_text(word, "peer") &&
 				       (!wish->is_handed || term_of(takeover->vm) > wish->term)))
 			return has_wished_point(takeover, ret_error);
-		return site_refuse(ret_error, "exists", "the cluster has a %s of its own, with the "
-				   "same uuid: clusterctl vm remove %s makes way for that of %s",
+		return site_refuse(ret_error, "exists",
+				   "the cluster has its own VM %s with the same UUID: run "
+				   "clusterctl vm remove %s to make way for the VM from %s",
 				   copy->name, copy->name, copy_sender(copy));
 	}
 	if (!*wish->point || (wish->is_handed && wish->term < term_of(takeover->vm)))
 		return site_refuse(ret_error, "wrong-state",
-				   "%s has been at this site since it was "
-				   "handed over, and is not any more",
+				   "%s was already handed over to this site, but is no longer here",
 				   copy->name);
 	return make_vm(takeover, ret_error);
 }
@@ -592,10 +597,10 @@ bool takeover_has_spared(const struct site *site, const json_t *vm, struct ctl_e
 	find_note(&takeover, field_text(vm, "uuid"));
 	json_array_foreach(disks_of(vm), i, disk)
 		if (field_lists(made_before(&takeover), field_text(disk, "source")))
-			return site_refuse(ret_error, "wrong-state", "%s does not have its old "
-					   "disks, but %s of a takeover that is not finished: "
-					   "repeat the switch at the other site, or clusterctl "
-					   "replica failover %s here", name,
+			return site_refuse(ret_error, "wrong-state",
+					   "%s no longer uses its old disks; it uses %s from an "
+					   "unfinished takeover: repeat the switch at the other "
+					   "site, or run clusterctl replica failover %s here", name,
 					   field_text(disk, "source"), name);
 	return true;
 }
@@ -605,6 +610,7 @@ void takeover_say_old_files(const json_t *verdict, const char *site)
 	_cleanup_(freep) char *old = show_texts(json_object_get(verdict, "old_files"));
 
 	if (*old)
-		ctl_say("Its old files%s%s stay until you delete them: %s", site ? " at " : "",
+		ctl_say("The VM's old files%s%s are kept until you delete them: %s",
+			site ? " at " : "",
 			site ? site : "", old);
 }

@@ -131,7 +131,7 @@ void soak_clean_abandoned(struct ctl *ctl)
 	    (field_is(record, "state", "running") && !soak_record_is_silent(record)))
 		return;
 	if (!soak_clean(ctl, record, "abandoned", &error))
-		ctl_say("The guests of the last soak are left: %s", error.text);
+		ctl_say("The guests of the last soak test could not be removed: %s", error.text);
 }
 
 int soak_janitor_start(struct ctl *ctl, const json_t *order)

@@ -37,7 +37,7 @@ static bool await_operation(struct soak *soak, json_int_t op, struct ctl_error *
 			return SOAK_REFUSE(ret_error, "failed", "%s",
 					   field_text(operation, "text"));
 	}
-	return SOAK_REFUSE(ret_error, "failed", "the soak has ended");
+	return SOAK_REFUSE(ret_error, "failed", "the soak test has ended");
 }
 
 static bool move_guest(struct soak *soak, struct soak_guest *guest, json_int_t to)
@@ -56,7 +56,7 @@ static bool move_guest(struct soak *soak, struct soak_guest *guest, json_int_t t
 		    soak_await_guest(soak, guest, guest->heard.writes + SURE_WRITES);
 	guest->phase = SOAK_CALM;
 	if (!has_moved && !soak->is_over)
-		soak_fault(soak, "%s has not moved from %s to %s: %s", guest->name,
+		soak_fault(soak, "%s failed to migrate from %s to %s: %s", guest->name,
 			   show_node(guest->node, nodes), show_node(to, nodes), error.text);
 	if (!has_moved)
 		return false;
@@ -73,11 +73,11 @@ static bool move_guest(struct soak *soak, struct soak_guest *guest, json_int_t t
 static void judge_latency(struct soak *soak, const char *route, const struct ring_latency *latency)
 {
 	if (latency->is_broken)
-		soak_fault(soak, "Corosync has ended on %s while %s",
+		soak_fault(soak, "Corosync stopped on %s while %s",
 			   field_text(soak->plan->self, "name"), route);
 	else if (latency->longest_ms >= latency->token_ms / 2)
-		soak_fault(soak, "Corosync was delayed by %s while %s, and gives a node up after "
-			   "%s: set migration.network or migration.bandwidth_mib_s",
+		soak_fault(soak, "Corosync was delayed by %s while %s, and declares a node lost "
+			   "after %s: set migration.network or migration.bandwidth_mib_s",
 			   TIME(latency->longest_ms), route, TIME(latency->token_ms));
 }
 
@@ -97,14 +97,14 @@ static void move_large_guest(struct soak *soak, struct soak_guest *guest, json_i
 		return;
 	watch = ring_watch_begin();
 	if (!watch) {
-		soak_fault(soak, "%s is not moved, because Corosync does not answer on %s",
+		soak_fault(soak, "%s was not migrated, because Corosync is not responding on %s",
 			   guest->name, field_text(soak->plan->self, "name"));
 		return;
 	}
 	has_moved = move_guest(soak, guest, to);
 	latency = ring_watch_end(watch);
 	if (has_moved)
-		ctl_say("%s in %s, with a pause of %s; Corosync's longest delay was %s of %s",
+		ctl_say("%s in %s, with a pause of %s; Corosync's longest delay was %s (limit: %s)",
 			route, TIME(clock_ms() - guest->moved_ms), TIME(guest->pause_ms),
 			TIME(latency.longest_ms), TIME(latency.token_ms));
 	judge_latency(soak, route, &latency);
@@ -199,10 +199,10 @@ void soak_cut(struct soak *soak, const json_t *cut)
 	    !soak_command(soak->ctl, "node_rehearse",
 			  json_pack("{s:s,s:s,s:s}", "name", name, "device",
 				    field_text(cut, "device"), "soak", soak->uuid), &op, &error)) {
-		ctl_say("The power cut of %s is left out: %s", name, error.text);
+		ctl_say("Skipping the power cut of %s: %s", name, error.text);
 		return;
 	}
-	ctl_say("%s loses its power: operation %lld", name, op);
+	ctl_say("Cutting the power of %s: operation %lld", name, op);
 	await_recovery(soak, cut, op);
 	await_fit_node(soak, name);
 }

@@ -32,8 +32,9 @@ static bool read_time(const struct ctl *ctl, const char *option, const char *oth
 
 	if (text_parse_duration(word, ret_ms) == 0 && *ret_ms && *ret_ms <= YEAR_MS)
 		return true;
-	*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--%s needs a time like 30s or 72h, "
-				    "from 1ms to 365d", option);
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "--%s needs a duration like 30s or 72h, from 1ms to 365d",
+				    option);
 	return false;
 }
 
@@ -61,8 +62,8 @@ static bool large_guest_fits(const struct soak_plan *plan, struct ctl_error *ret
 	size_t i;
 
 	if (!soak_plan_pairs(plan))
-		return REFUSE("only one node takes part, so the large guest cannot migrate: leave "
-			      "--large out");
+		return REFUSE("only one node takes part, so the large guest cannot migrate: omit "
+			      "--large");
 	json_array_foreach(plan->nodes, i, node) {
 		json_int_t free_mib = field_number(json_object_get(node, "facts"), "memory_mib") -
 				      field_number(node, "memory_used_mib");
@@ -83,7 +84,7 @@ static bool choose_volume(struct ctl *ctl, struct soak_plan *plan, const json_t 
 
 	if (!name && json_array_size(fit) != 1)
 		return REFUSE("the guests need a volume: %s", json_array_size(fit)
-			      ? "choose one with --volume" : "clusterctl volume add adds one");
+			      ? "choose one with --volume" : "add one with clusterctl volume add");
 	name = name ?: field_text(json_array_get(fit, 0), "name");
 	plan->volume = volume_named(ctl, name, ret_error);
 	if (!plan->volume || !volume_takes_disks(plan->volume, ret_error))
@@ -115,7 +116,8 @@ static bool find_iso(const char *word, struct soak_plan *plan, const json_t *vol
 			return true;
 		}
 	}
-	return REFUSE("%s is on no volume, and all nodes must read it: copy it to one", path);
+	return REFUSE("%s is not on a volume, but all nodes need to read it: copy it to a volume",
+		      path);
 }
 
 static bool choose_nodes(struct soak_plan *plan, const json_t *nodes, struct ctl_error *ret_error)
@@ -132,7 +134,7 @@ static bool choose_nodes(struct soak_plan *plan, const json_t *nodes, struct ctl
 		    field_lists(json_object_get(plan->volume, "there_on"), name))
 			json_array_append(plan->nodes, node);
 		else if (!field_true(node, "witness"))
-			ctl_say("%s is left out: it takes no VMs, or lacks the volume", name);
+			ctl_say("Skipping %s: it does not accept VMs, or lacks the volume", name);
 	}
 	return json_array_size(plan->nodes) ||
 	       REFUSE("no node can run the guests: see clusterctl status");
@@ -154,12 +156,13 @@ bool soak_node_is_free(struct ctl *ctl, const char *node, const char *uuid,
 	if (!uri)
 		return false;
 	if (host_open(uri, &host, &why) < 0 || host_list(host, &domains, &why) < 0)
-		return REFUSE("it is not known what runs on %s: %s", node, buf_str(&why));
+		return REFUSE("cannot determine what is running on %s: %s", node, buf_str(&why));
 	json_array_foreach(domains, i, domain)
 		if (!field_is(domain, "state", "off") &&
 		    !soak_owns(uuid, field_text(domain, "uuid")))
-			return REFUSE("%s runs on %s, and would lose its power: move it away, as "
-				      "by clusterctl node drain %s and node resume %s",
+			return REFUSE("%s is running on %s and would lose power: move it away, for "
+				      "example with clusterctl node drain %s followed by node "
+				      "resume %s",
 				      field_text(domain, "name"), node, node, node);
 	return true;
 }
@@ -189,9 +192,9 @@ static bool risks_no_vm(struct ctl *ctl, const char *node, const char *uuid,
 		return false;
 	json_array_foreach(vms, i, vm)
 		if (!soak_owns(uuid, field_text(vm, "uuid")))
-			return REFUSE("no fence device has switched %s off yet, and one with "
-				      "swapped cables would hit your VMs: first clusterctl "
-				      "validate fencing --switch %s", node, node);
+			return REFUSE("no fence device has powered off %s yet, and a miswired one "
+				      "would take down your VMs: run clusterctl validate fencing "
+				      "--switch %s first", node, node);
 	return true;
 }
 
@@ -205,15 +208,17 @@ static bool add_cut(struct ctl *ctl, struct soak_plan *plan, const json_t *statu
 	const char *device;
 
 	if (!id) {
-		*ret_error = ctl_error_no_such(name, "there is no node '%s'; clusterctl node list "
-					       "shows all", name);
+		*ret_error = ctl_error_no_such(name,
+					       "there is no node '%s'; clusterctl node list shows "
+					       "all nodes", name);
 		return false;
 	}
 	if (id == field_number(plan->self, "id"))
-		return REFUSE("this command runs on %s, and would lose its power: run it on "
+		return REFUSE("this command is running on %s, which would lose power: run it on "
 			      "another node", name);
 	if (!field_with_id(plan->nodes, id))
-		return REFUSE("%s takes no guests: see clusterctl node show %s", name, name);
+		return REFUSE("%s cannot run the test guests: see clusterctl node show %s",
+			      name, name);
 	if (!soak_node_is_free(ctl, name, last, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("fences"), &fences, ret_error))
 		return false;
@@ -254,9 +259,9 @@ bool soak_plan_make(struct ctl *ctl, struct soak_plan *plan, struct ctl_error *r
 	    !ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
 		return false;
 	if (!soak_guest_exists())
-		return REFUSE("the test guest needs an x86-64 processor");
+		return REFUSE("the test guest needs an x86-64 CPU");
 	if (field_number(json_object_get(status, "cluster"), "feature_level") < 2)
-		return REFUSE("a soak needs feature level 2: see clusterctl cluster upgrade");
+		return REFUSE("a soak test needs feature level 2: see clusterctl cluster upgrade");
 	plan->self = json_incref(
 		field_with_id(nodes, field_number(json_object_get(status, "node"), "id")));
 	if (!choose_volume(ctl, plan, volumes, ret_error) ||
@@ -306,35 +311,39 @@ json_t *soak_plan_describe(const struct soak_plan *plan)
 	json_array_foreach(plan->nodes, i, node)
 		json_array_append(names, json_object_get(node, "name"));
 	list = show_texts(names);
-	SAY("A test guest for each of %s writes to volume %s, and reports to TCP port %u of %s.",
+	SAY("One test guest per node (%s) writes to volume %s, and reports to TCP port %u on %s.",
 	    list, field_text(plan->volume, "name"), ports[PORT_SOAK].first,
 	    field_text(plan->self, "name"));
 	if (!plan->kvm)
-		SAY("Their processors are emulated, so KVM is not tested.");
+		SAY("The guests' CPUs are emulated, so KVM is not tested.");
 	if (plan->large_mib)
-		SAY("One more fills %s of memory, and checks and changes %d MiB of it a second. "
-		    "Its moves load the network, and Corosync's latency is watched meanwhile.",
+		SAY("An additional guest fills %s of memory, and checks and changes %d MiB of it "
+		    "per second. Its migrations load the network while Corosync's latency is "
+		    "monitored.",
 		    SIZE(plan->large_mib), SOAK_LARGE_MIB_S);
 	if (plan->iso)
-		SAY("One more, with %d MiB, boots %s; its writes and pauses are not checked.",
+		SAY("An additional guest with %d MiB boots %s; its writes and pauses are not "
+		    "checked.",
 		    SOAK_ISO_MIB, plan->iso);
 	if (soak_plan_pairs(plan))
-		SAY("They move over all %lld pairs of nodes, however long that takes, then one "
-		    "every %s until %s are over.",
+		SAY("The guests migrate between all %lld pairs of nodes, however long that takes; "
+		    "then one migrates every %s until %s have passed.",
 		    soak_plan_pairs(plan), TIME(plan->move_every_ms), TIME(plan->for_ms));
 	else
-		SAY("Only one node takes part, so moves are NOT TESTED. The soak lasts %s.",
+		SAY("Only one node takes part, so migration is NOT TESTED. The soak test lasts %s.",
 		    TIME(plan->for_ms));
 	json_array_foreach(plan->cuts, i, node)
-		SAY("%s LOSES ITS POWER by %s, with all that runs there, every %s; not while it "
-		    "has another VM or works on a backup.", field_text(node, "name"),
+		SAY("%s WILL BE POWERED OFF by %s every %s, with everything that runs on it, "
+		    "except while it has another VM or is working on a backup.",
+		    field_text(node, "name"),
 		    field_text(node, "device"), TIME(plan->cut_every_ms));
 	SAY("%s", json_array_size(plan->cuts)
-		    ? "Meanwhile the cluster lacks a node, and VMs on GFS2 pause for some seconds."
-		    : "No node loses its power.");
+		    ? "During each power cut the cluster is one node short, and VMs on GFS2 pause "
+		      "for a few seconds."
+		    : "No node will be powered off.");
 	if (plan->has_maintenance)
-		SAY("Warning: a maintenance is not over, and its drains and reboots cause faults: "
-		    "see clusterctl maintain status.");
+		SAY("Warning: a maintenance run has not finished, and its drains and reboots will "
+		    "be reported as faults: see clusterctl maintain status.");
 	return json_pack("{s:o,s:s,s:I,s:O,s:o}", "nodes", names, "volume",
 			 field_text(plan->volume, "name"), "pairs", soak_plan_pairs(plan), "cuts",
 			 plan->cuts, "text", text);

@@ -38,7 +38,8 @@ static void print_soak(const struct ctl *ctl, const json_t *record)
 		   field_number(record, "pairs") ? "" : " without moves",
 		   TIME(ran_ms > 0 ? ran_ms : 0), TIME(field_number(record, "for_ms")));
 	show_linef(table, "by", "%s", field_text(record, "who"));
-	show_linef(table, "writes", "%lld on volume %s; those of an --iso guest are never checked",
+	show_linef(table, "writes",
+		   "%lld on volume %s; the writes of an --iso guest are never checked",
 		   FIGURE("writes"), field_text(record, "volume"));
 	show_linef(table, "lost writes", "%lld", FIGURE("lost_writes"));
 	if (field_number(record, "pairs"))
@@ -47,12 +48,12 @@ static void print_soak(const struct ctl *ctl, const json_t *record)
 	else
 		show_line(table, "moves", "NOT TESTED: only one node takes part");
 	if (FIGURE("pause_max_ms"))
-		show_linef(table, "their pauses", "median %s, 99 %% within %s, longest %s",
+		show_linef(table, "move pauses", "median %s, 99 %% within %s, longest %s",
 			   TIME(FIGURE("pause_median_ms")), TIME(FIGURE("pause_p99_ms")),
 			   TIME(FIGURE("pause_max_ms")));
 	show_linef(table, "other pauses", "longest %s", TIME(FIGURE("stall_max_ms")));
 	if (FIGURE("cuts"))
-		show_linef(table, "power cuts", "%lld; guests wrote again within %s",
+		show_linef(table, "power cuts", "%lld; guests resumed writing within %s",
 			   FIGURE("cuts"), TIME(FIGURE("failover_max_ms")));
 	show_linef(table, "faults", "%lld", FIGURE("faults"));
 	json_array_foreach(json_object_get(figures, "findings"), i, finding)
@@ -71,11 +72,12 @@ int soak_record_show(struct ctl *ctl, json_t *record)
 		return EXIT_FAILED;
 	ctl->silent = true;
 	if (!runs && !field_true(record, "cleaned"))
-		ctl_say("It reports no more, and its guests may be left. If they do not go within "
-			"a few minutes, clusterctl validate guests stop removes them");
+		ctl_say("The soak test has stopped reporting, and may have left its guests behind. "
+			"If they still exist in a few minutes, remove them with clusterctl "
+			"validate guests stop");
 	if (runs && !ctl->json && !FIGURE("writes"))
-		ctl_say("The guests have not written yet. If the nodes are VMs themselves and it "
-			"stays so, stop the soak and try --emulated");
+		ctl_say("The guests have not written anything yet. If this persists and the nodes "
+			"are VMs themselves, stop the soak test and try --emulated");
 	if (FIGURE("faults"))
 		return EXIT_FAILED;
 	return runs || field_is(record, "state", "passed") ? EXIT_OK : EXIT_UNKNOWN;

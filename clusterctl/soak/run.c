@@ -47,7 +47,7 @@ static bool make_disk(struct soak *soak, const char *name, const char *path,
 		r = soak_guest_write_disk(path, is_device, is_large,
 					  soak_listener_key(soak->listener, soak->guests_n));
 	return r == 0 ||
-	       SOAK_REFUSE(ret_error, "failed", "%s cannot be made: %s", path, strerror(-r));
+	       SOAK_REFUSE(ret_error, "failed", "cannot create %s: %s", path, strerror(-r));
 }
 
 /* It gives way to every other VM, and only the soak moves it. */
@@ -120,8 +120,9 @@ static bool add_guests(struct soak *soak, struct ctl_error *ret_error)
 	int r = open_listener(soak, address, writers);
 
 	if (r < 0)
-		return SOAK_REFUSE(ret_error, "failed", "the guests report to TCP port %u of %s, "
-				   "which cannot be opened: %s", ports[PORT_SOAK].first, address,
+		return SOAK_REFUSE(ret_error, "failed",
+				   "cannot open TCP port %u on %s, which the guests report to: %s",
+				   ports[PORT_SOAK].first, address,
 				   strerror(-r));
 	while (soak->guests_n < writers + !!soak->plan->iso && soak_goes_on(soak))
 		if (!add_guest(soak, ret_error))
@@ -173,7 +174,7 @@ static void disturb_guests(struct soak *soak, uint64_t end_ms)
 	json_array_foreach(plan->cuts, i, cut)
 		if (!soak->is_over && !has_lost_data(soak) &&
 		    !(soak->cut_nodes >> (field_number(cut, "id") - 1) & 1))
-			soak_fault(soak, "%s is not tested: each of its power cuts was left out",
+			soak_fault(soak, "%s was not tested: all its power cuts were skipped",
 				   field_text(cut, "name"));
 }
 
@@ -192,7 +193,8 @@ static bool await_writes(struct soak *soak, uint64_t more, uint64_t more_large)
 
 static bool await_first_writes(struct soak *soak)
 {
-	ctl_say("Waiting for the guests: up to %d min to start, and as long for a first write",
+	ctl_say("Waiting for the guests: up to %d min to start, and the same again for their first "
+		"write",
 		SOAK_SILENCE_MS / 60000);
 	if (soak->plan->kvm)
 		ctl_say("If the nodes are VMs themselves and nothing is written, try --emulated");
@@ -209,7 +211,8 @@ static const char *exercise(struct soak *soak)
 	if (!add_guests(soak, &error)) {
 		soak_fault(soak, "%s", error.text);
 	} else if (await_first_writes(soak)) {
-		ctl_say("The guests write; clusterctl validate guests status shows the figures");
+		ctl_say("The guests are writing; clusterctl validate guests status shows the "
+			"statistics");
 		disturb_guests(soak, end_ms);
 		/* They read back all that they wrote while they were disturbed. */
 		is_whole = await_writes(soak, SOAK_BLOCKS, soak_large_steps(soak)) &&
@@ -269,8 +272,8 @@ int soak_run(struct ctl *ctl, const struct soak_plan *plan)
 	signal(SIGPIPE, SIG_IGN);
 	janitor = soak_janitor_start(ctl, order);
 	if (janitor < 0)
-		error = ctl_error_make(EXIT_FAILED, "failed", "no process can be started to clean "
-				       "up: %s", strerror(-janitor));
+		error = ctl_error_make(EXIT_FAILED, "failed",
+				       "cannot start the cleanup process: %s", strerror(-janitor));
 	if (janitor < 0 || !soak_record_step(ctl, soak.uuid, "begin", json_copy(order), &error)) {
 		if (janitor >= 0 && error.exit != EXIT_UNKNOWN)
 			soak_janitor_dismiss(janitor);

@@ -110,22 +110,22 @@ static void judge_guest(struct soak *soak, struct soak_guest *guest)
 	if (now.silence_ms > *longest_ms)
 		*longest_ms = now.silence_ms;
 	if (now.lost && !before.lost && guest->is_large)
-		soak_fault(soak, "%s has found a page of its memory not as it wrote it, on or "
-			   "after %s", guest->name, node);
+		soak_fault(soak, "%s found a corrupted page in its memory, on %s or after leaving "
+			   "that node", guest->name, node);
 	else if (now.lost && !before.lost)
-		soak_fault(soak, "%s has lost writes that volume %s had acknowledged; found at its "
-			   "write %u, on or after %s", guest->name,
+		soak_fault(soak, "%s lost writes that volume %s had acknowledged; detected at "
+			   "write %u, on %s or after leaving that node", guest->name,
 			   field_text(soak->plan->volume, "name"), now.last.step, node);
 	if (now.ran_twice && !before.ran_twice)
-		soak_fault(soak, "%s has run twice at a time", guest->name);
+		soak_fault(soak, "two instances of %s ran at the same time", guest->name);
 	if (guest->phase != SOAK_CUT && before.boots && now.boots > before.boots)
-		soak_fault(soak, "%s has booted again, though the soak has not cut the power of %s",
+		soak_fault(soak, "%s rebooted, although the soak test did not cut the power of %s",
 			   guest->name, node);
 	/* A cluster file system stands still while a node is missing. */
 	else if (!soak->is_cutting && now.silence_ms > soak->plan->max_pause_ms)
-		soak_fault(soak, "%s has paused for %" PRIu64 " ms %s %s, longer than --max-pause",
+		soak_fault(soak, "%s paused for %" PRIu64 " ms %s %s, longer than --max-pause",
 			   guest->name, now.silence_ms,
-			   guest->phase == SOAK_MOVING ? "on its way from" : "on", node);
+			   guest->phase == SOAK_MOVING ? "while migrating from" : "on", node);
 }
 
 bool soak_goes_on(struct soak *soak)
@@ -157,8 +157,8 @@ bool soak_await_guest(struct soak *soak, struct soak_guest *guest, uint64_t writ
 			since_ms = guest->heard.heard_ms;
 		if (clock_ms() < since_ms + SOAK_SILENCE_MS)
 			continue;
-		soak_fault(soak, "%s is not heard: it hangs, or its node does not reach TCP port "
-			   "%u of %s", guest->name, ports[PORT_SOAK].first,
+		soak_fault(soak, "%s is not reporting: either it hangs, or its node cannot reach "
+			   "TCP port %u on %s", guest->name, ports[PORT_SOAK].first,
 			   field_text(soak->plan->self, "name"));
 		soak->is_over = true;
 	}
@@ -176,14 +176,14 @@ static bool locate_guest(struct soak *soak, struct soak_guest *guest, bool is_la
 	if (field_is(vm, "state", "running") && !field_number(vm, "op")) {
 		if (!guest->writes && guest->phase != SOAK_CUT && guest->start_ms &&
 		    guest->start_ms != field_number(vm, "start_ms"))
-			soak_fault(soak, "%s had to be started again", guest->name);
+			soak_fault(soak, "%s had to be restarted", guest->name);
 		guest->node = field_number(vm, "owner");
 		guest->start_ms = field_number(vm, "start_ms");
 		return true;
 	}
 	if (is_late || error.exit == EXIT_NO_SUCH || field_is(vm, "state", "failed") ||
 	    field_is(vm, "wanted", "stopped")) {
-		soak_fault(soak, "%s does not run: %s", guest->name, !vm ? error.text :
+		soak_fault(soak, "%s is not running: %s", guest->name, !vm ? error.text :
 			   field_text(vm, *field_text(vm, "detail") ? "detail" : "state"));
 		soak->is_over = true;
 	}

@@ -60,7 +60,7 @@ static void add_answer(const json_t *node, const json_t *host, struct findings *
 	const char *why = field_text(host, "why");
 
 	if (!field_true(node, "member"))
-		findings_add(findings, "answer", "", "it could not be asked: it is %s",
+		findings_add(findings, "answer", "", "the node could not be queried: it is %s",
 			     field_text(node, "state_text"));
 	else if (!field_true(host, "answered"))
 		findings_add(findings, "answer", "", "no answer in time");
@@ -91,7 +91,7 @@ static void add_silence(const struct facts_sources *sources, const char *node,
 	const struct { const char *name, *about; const json_t *list; } asked[] = {
 		{ "network-answer", "its links", sources->links },
 		{ "network-answer", "ports, names and addresses", sources->ports },
-		{ "network-answer", "lost packets", sources->echo },
+		{ "network-answer", "packet loss", sources->echo },
 		{ "network-answer", "speed", sources->speed },
 		{ "storage-answer", "its disks", sources->devices },
 	};
@@ -204,7 +204,8 @@ static void add_tried(struct findings *findings, const char *name, const char *o
 	if (good_ms)
 		findings_add(findings, name, of, "%s", show_time(time, good_ms));
 	else if (failed_ms)
-		findings_add(findings, name, of, "it did not on %s", show_time(time, failed_ms));
+		findings_add(findings, name, of,
+			     "the test failed on %s", show_time(time, failed_ms));
 }
 
 /* For a self-fencing node (fence.self). A watchdog that does not run reports no reason. */
@@ -217,12 +218,12 @@ static void add_watchdog(const json_t *node, const json_t *settings, struct find
 	if (*why)
 		findings_add(findings, "watchdog", "", "%s", why);
 	else if (!is_armed && field_is(record_of(settings, "name", "fence.self"), "value", "yes"))
-		findings_add(findings, "watchdog", "", "it is not armed");
+		findings_add(findings, "watchdog", "", "the watchdog is not armed");
 	if (!is_armed)
 		return;
 	findings_add(findings, "watchdog", "", "yes");
 	findings_add(findings, "watchdog-kind", "", "%s",
-		     field_true(self, "weak") ? "it is a program of the kernel" : "yes");
+		     field_true(self, "weak") ? "it is a software watchdog" : "yes");
 }
 
 /* Adds nothing if the node is unknown, as with most power strips. */
@@ -237,7 +238,7 @@ static void add_owner(const json_t *fence, const json_t *target, const json_t *h
 		findings_add(findings, "fence-owner", field_text(fence, "name"), "yes");
 	else if (owner)
 		findings_add(findings, "fence-owner", field_text(fence, "name"),
-			     "it switches %s", owner);
+			     "it controls the power of %s", owner);
 }
 
 static void add_devices(const json_t *node, const struct facts_sources *sources,
@@ -273,7 +274,7 @@ static void add_trials(const json_t *node, const json_t *trials, struct findings
 	size_t i;
 
 	json_array_foreach(trials, i, trial) {
-		_cleanup_(freep) char *of = mem_printf("%s asked from %s",
+		_cleanup_(freep) char *of = mem_printf("%s queried from %s",
 						       field_text(trial, "device"),
 						       field_text(trial, "from"));
 
@@ -306,10 +307,11 @@ static void add_move(struct findings *findings, const json_t *vm, bool can_go, c
 	const char *name = field_text(vm, "name"), *not_live = field_text(vm, "not_live");
 
 	if (!can_go)
-		findings_add(findings, "stuck", name, "no other node: %s",
+		findings_add(findings, "stuck", name, "cannot move to another node: %s",
 			     why ? why : "there is none");
 	else if (*not_live)
-		findings_add(findings, "stuck", name, "perhaps not live: %s", not_live);
+		findings_add(findings, "stuck", name,
+			     "live migration may not be possible: %s", not_live);
 	else
 		findings_add(findings, "stuck", name, "yes");
 }

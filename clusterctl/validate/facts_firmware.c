@@ -41,13 +41,14 @@ static void add_missing_firmware(const json_t *vm, const json_t *lacks, struct f
 	const char *name = field_text(vm, "name");
 
 	if (text_is_listed(lacks, loader))
-		findings_add(findings, "vm-firmware", name, "there is no %s, its firmware", loader);
+		findings_add(findings, "vm-firmware", name, "its firmware %s is missing", loader);
 	else if (text_is_listed(lacks, runs))
 		findings_add(findings, "vm-firmware", name,
-			     "there is no %s, the firmware with which it runs", runs);
+			     "the firmware that it is running with, %s, is missing", runs);
 	else if (text_is_listed(lacks, template) && !field_number(vm, "last_node"))
 		findings_add(findings, "vm-firmware", name,
-			     "there is no %s, of which its first start makes its variables",
+			     "%s is missing, which its first start needs to create the UEFI "
+			     "variables",
 			     template);
 }
 

@@ -11,7 +11,7 @@
 
 enum { FULL = 100, ENOUGH = 10 };
 
-static const char NO_ABORT[] = "the array has no PREEMPT AND ABORT";
+static const char NO_ABORT[] = "the array does not support PREEMPT AND ABORT";
 
 /* ---------------------------------------------------------------- which nodes */
 
@@ -63,7 +63,8 @@ static void add_use(const json_t *volume, const char *node, struct findings *fin
 	const char *name = field_text(volume, "name"), *reason = field_text(member, "reason");
 
 	if (field_lists(json_object_get(volume, "missing_on"), node))
-		findings_add(findings, "volume", name, "%s", *reason ? reason : "it is not there");
+		findings_add(findings, "volume", name, "%s", *reason ? reason : "the volume is "
+			"missing");
 	else
 		findings_add(findings, "volume", name, "yes");
 	if (!field_lists(json_object_get(volume, "missing_on"), node))
@@ -106,10 +107,11 @@ static void add_missing_lun(const json_t *volume, const json_t *seen, struct fin
 		return;
 	if (other)
 		findings_add(findings, "lun", field_text(volume, "name"),
-			     "it is on %s here, and not on %s", field_text(other, "wwid"),
+			     "on this node the volume is on %s instead of %s",
+			     field_text(other, "wwid"),
 			     field_text(volume, "wwid"));
 	else
-		findings_add(findings, "lun", field_text(volume, "name"), "%s is not seen",
+		findings_add(findings, "lun", field_text(volume, "name"), "%s is not visible",
 			     field_text(volume, "wwid"));
 }
 
@@ -185,7 +187,7 @@ static void add_pace(const json_t *volume, const json_t *seen, struct findings *
 	if (!typical)
 		return;
 	findings_add(findings, "volume-pace", name,
-		     "%lu.%lu ms, and %lu.%lu ms for 1 of 100 writes", typical / 1000,
+		     "%lu.%lu ms, and %lu.%lu ms at the 99th percentile", typical / 1000,
 		     typical / 100 % 10, slow / 1000, slow / 100 % 10);
 	findings_add(findings, "volume-slow", name, "%lu", slow / 1000);
 }
@@ -229,7 +231,8 @@ static void add_heard(const struct facts_sources *sources, const json_t *volume,
 			findings_add(findings, "volume-heard", field_text(volume, "name"), "yes");
 		else
 			findings_add(findings, "volume-heard", field_text(volume, "name"),
-				     "what %s writes is not seen here", field_text(other, "name"));
+				     "writes by %s are not visible on this node",
+				     field_text(other, "name"));
 	}
 }
 
@@ -310,7 +313,8 @@ static void add_owners(const struct facts_sources *sources, const char *node,
 			findings_add(findings, "owner", volume, "%s", *why ? why : "yes");
 		if (json_is_false(json_object_get(row, "kept")))
 			findings_add(findings, "owner", volume,
-				     "it has not reached it all the time while the owner changed");
+				     "the node's access to the volume was interrupted while the "
+				     "owner changed");
 		if (json_object_get(row, "late"))
 			findings_add(findings, "owner-late", volume, "%" JSON_INTEGER_FORMAT,
 				     field_number(row, "late"));

@@ -121,7 +121,7 @@ static char *move_to(struct owner_test *owner_test, const char *node)
 	char *why;
 
 	if (owner_test->ctl->live)
-		ctl_say("%s becomes the owner of %s …", node,
+		ctl_say("Making %s the owner of %s …", node,
 			field_text(owner_test->listed, "name"));
 	why = owner_test_request_owner(owner_test, node);
 	if (*why)
@@ -132,7 +132,7 @@ static char *move_to(struct owner_test *owner_test, const char *node)
 	if (is_owner)
 		return mem_strdup("");
 	obstacles = volume_obstacles(owner_test->volume);
-	return mem_printf("it has not become the owner in %d s%s%s", MOVE_MS / 1000,
+	return mem_printf("the node did not become the owner within %d s%s%s", MOVE_MS / 1000,
 			  *obstacles ? ": " : "", obstacles);
 }
 
@@ -183,7 +183,7 @@ static void owner_test_visit_nodes(struct owner_test *owner_test, json_t *rows)
 		if (goes_on)
 			goes_on = owner_test_test_node(owner_test, node, rows);
 		else
-			leave_out(owner_test, node, "the node before it has not become the owner",
+			leave_out(owner_test, node, "the previous node did not become the owner",
 				  rows);
 	}
 	owner_test_test_node(owner_test, owner, rows);
@@ -270,20 +270,20 @@ static char *obstacle_of(const struct owner_test *owner_test)
 	size_t i;
 
 	if (!owner_test->before || !owner_test->devices)
-		return mem_strdup("nobody tells how it is now");
+		return mem_strdup("the volume's current state is unknown");
 	if (field_number(owner_test->before, "next") || !*owner)
-		return mem_strdup("it is about to change its owner");
+		return mem_strdup("the volume's owner is about to change");
 	if (count_there(owner_test->before) < 2)
-		return mem_strdup("one node alone reaches it, and it takes two");
+		return mem_strdup("only one node can reach the volume, but the test needs two");
 	json_array_foreach(json_object_get(owner_test->before, "members"), i, member) {
 		const char *node = field_text(member, "node_name");
 		const char *reason = field_text(member, "reason");
 
 		if (member_has_access(member) &&
 		    reported_number(owner_test, owner_test->devices, node, "volume-owner") < 0)
-			return mem_printf("%s does not tell whether it owns it: %s", node,
-					  *reason ? reason : "its clusterd may be older, or have "
-							     "just begun");
+			return mem_printf("%s does not report whether it owns the volume: %s", node,
+					  *reason ? reason : "its clusterd may be an older "
+							     "version, or may have just started");
 	}
 	/*
 	 * A request for the current owner changes nothing, and is refused if all others would be.

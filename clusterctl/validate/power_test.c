@@ -23,14 +23,15 @@ static int confirm_power_test(struct ctl *ctl, const char *node, const char *wha
 	if (yes && strcmp(yes, node) == 0)
 		return EXIT_OK;
 	if (yes) {
-		ctl_say("%s: --yes takes '%s' here, not '%s'", ctl_cli.program, node, yes);
+		ctl_say("%s: --yes must be followed by '%s', not '%s'", ctl_cli.program, node, yes);
 		return EXIT_USAGE;
 	}
 	if (!confirm_can_ask(option))
 		return EXIT_FAILED;
-	ctl_say("%s %s. No VM that the cluster manages is there; all else that "
-		"runs there ends, VMs with managed=no among it", node, what);
-	return confirm_ask("Write the name of the node once more", node) ? EXIT_OK : EXIT_FAILED;
+	ctl_say("%s %s. No VM that the cluster manages is on it; everything else that runs there "
+		"will be killed, including VMs with managed=no", node, what);
+	return confirm_ask("Type the name of the node again to confirm",
+			   node) ? EXIT_OK : EXIT_FAILED;
 }
 
 /* device "": its watchdog. */
@@ -47,7 +48,7 @@ static int power_test_device(struct ctl *ctl, const char *node, const char *devi
 	op = field_number(verdict, "op");
 	json_decref(verdict);
 	ctl_say("%s is %s%s: operation %" JSON_INTEGER_FORMAT, node,
-		*device ? "switched off and on by " : "reset by its watchdog", device, op);
+		*device ? "being power-cycled by " : "being reset by its watchdog", device, op);
 	if (!wait_operation(ctl, op, &operation, &error))
 		return ctl_fail(ctl, &error);
 	ctl_say("%s %s", node, field_text(operation, "text"));
@@ -81,8 +82,9 @@ static int switch_by_each(struct ctl *ctl, const char *node, const json_t *nodes
 	size_t i;
 
 	if (!json_array_size(fences)) {
-		error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s has no fence device; "
-				       "clusterctl fence add adds one", node);
+		error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+				       "%s has no fence device; add one with clusterctl fence add",
+				       node);
 		return ctl_fail(ctl, &error);
 	}
 	if (!fence_check_run(ctl, nodes, fences, &trials, &error))
@@ -122,13 +124,13 @@ int power_test_run(struct ctl *ctl)
 	if (reset)
 		exit = confirm_power_test(
 			ctl, reset,
-			"is no longer fed by its watchdog's program, which resets "
-			"it");
+			"will stop feeding its watchdog, which then resets the node");
 	if (reset && exit == EXIT_OK)
 		exit = power_test_device(ctl, reset, "");
 	if (off && exit == EXIT_OK)
 		exit = confirm_power_test(ctl, off,
-					  "is switched off and on by each of its fence devices");
+					  "will be powered off and on by each of its fence "
+					  "devices");
 	if (off && exit == EXIT_OK)
 		exit = switch_off_and_on(ctl, off);
 	return exit;

@@ -98,7 +98,7 @@ static void write_head(const json_t *validation, const json_t *status, FILE *out
 	size_t i;
 
 	write_element("h1", field_text(cluster, "name"), out);
-	fputs("\n<p>Is this cluster fit? As of ", out);
+	fputs("\n<p>Cluster validation as of ", out);
 	write_time(field_number(validation, "at_ms"), out);
 	fputs(".</p>\n<p><small>Nodes: ", out);
 	json_array_foreach(json_object_get(status, "nodes"), i, node) {
@@ -122,9 +122,9 @@ static void write_last(const json_t *last, FILE *out)
 	write_time(field_number(last, "at_ms"), out);
 	fputs(" by ", out);
 	write_text(field_text(last, "who"), out);
-	fputs(json_array_size(fresh) ? ": new are " : ": nothing is new", out);
+	fputs(json_array_size(fresh) ? ": new problems: " : ": no new problems", out);
 	write_list(fresh, out);
-	fputs(json_array_size(gone) ? "; good again are " : "", out);
+	fputs(json_array_size(gone) ? "; resolved: " : "", out);
 	write_list(gone, out);
 	fputs(".</p>\n", out);
 }
@@ -196,8 +196,9 @@ static void write_kind(const json_t *list, const char *kind, FILE *out)
 	size_t i;
 
 	write_element("h2", kind, out);
-	fputs("\n<table>\n<tr><th>Result</th><th>What should be so, and why</th><th>Found</th>"
-	      "</tr>\n", out);
+	fputs("\n"
+	      "<table>\n"
+	      "<tr><th>Result</th><th>What is expected, and why</th><th>Found</th></tr>\n", out);
 	json_array_foreach(list, i, check)
 		if (field_is(check, "kind", kind))
 			write_check(check, out);

@@ -63,9 +63,9 @@ static void print_last(const json_t *last)
 		return;
 	printf("\nSince %s: ", show_time(time, field_number(last, "at_ms")));
 	if (*fresh)
-		printf("new is %s%s", fresh, *gone ? "; " : "\n");
+		printf("new problems: %s%s", fresh, *gone ? "; " : "\n");
 	if (*gone)
-		printf("good again is %s\n", gone);
+		printf("resolved: %s\n", gone);
 	if (!*fresh && !*gone)
 		printf("nothing has changed\n");
 }

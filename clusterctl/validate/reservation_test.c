@@ -133,8 +133,8 @@ static bool check_all_answered(const json_t *devices, const char *lun, struct ct
 		if (field_true(seen, "answered") && !*field_text(seen, "why"))
 			continue;
 		*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-					    "%s cannot be tried out: %s does not tell which LUNs "
-					    "it uses%s%s", lun, field_text(seen, "node_name"),
+					    "cannot test %s: %s does not report which LUNs it "
+					    "uses%s%s", lun, field_text(seen, "node_name"),
 					    *field_text(seen, "why") ? ": " : "",
 					    field_text(seen, "why"));
 		return false;
@@ -184,11 +184,11 @@ static bool check_lun_on_nodes(struct pair *pair, const json_t *const there[], s
 		ok = said.result == SCRIPT_DONE;
 		if (!ok)
 			*ret_error = ctl_error_make(
-				EXIT_FAILED, "failed", "%s cannot be tried out: %s: %s", pair->lun,
+				EXIT_FAILED, "failed", "cannot test %s: %s: %s", pair->lun,
 				field_text(there[i], "name"),
-				*said.why ? said.why : "it does not say whether the LUN is free; "
-						       "its clusterd may be older, or its disks "
-						       "hang");
+				*said.why ? said.why : "the node does not report whether the LUN "
+						       "is free; its clusterd may be an older "
+						       "version, or its disks may be hung");
 	}
 	json_decref(answers);
 	return ok;
@@ -205,7 +205,7 @@ static bool pair_run_script(struct pair *pair, json_t *pairs, struct reservation
 	bool is_tried;
 
 	if (pair->ctl->live)
-		ctl_say("%s and %s try out %s …", script.names[0], script.names[1], pair->lun);
+		ctl_say("%s and %s are testing %s …", script.names[0], script.names[1], pair->lun);
 	reservation_script_run(&script, end);
 	is_tried = end->result == SCRIPT_DONE || end->result == SCRIPT_FAILED;
 	json_array_append_new(pairs, json_pack("{s:[s,s],s:s,s:b}", "nodes", script.names[0],
@@ -230,7 +230,7 @@ static json_t *run_all_pairs(struct pair *pair, const json_t *const there[], siz
 			if (json_array_size(pairs) > 1)
 				return pairs;
 			*ret_error = ctl_error_make(EXIT_FAILED, "failed",
-						    "%s cannot be tried out: %s", pair->lun,
+						    "cannot test %s: %s", pair->lun,
 						    end.why);
 			json_decref(pairs);
 			return NULL;
@@ -249,8 +249,9 @@ bool reservation_test_run_pairs(struct ctl *ctl, const json_t *nodes, const json
 	if (!check_all_answered(devices, lun, ret_error))
 		return false;
 	if (n < 2) {
-		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s sees a LUN %s, and it "
-					    "takes two nodes: clusterctl volume devices shows all",
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+					    "%s sees LUN %s, but the test needs two nodes that see "
+					    "it: clusterctl volume devices shows all LUNs",
 					    n ? field_text(there[0], "name") : "no node", lun);
 		return false;
 	}

@@ -62,8 +62,9 @@ static bool cd_is_no_disk(struct ctl *ctl, const char *link, const char *path,
 					continue;
 				*ret_error = ctl_error_make(
 					EXIT_FAILED, "invalid",
-					"%s leads to an image that belongs to disk %s of %s, and a "
-					"drive would lock it against that VM: insert a copy of it",
+					"%s points to an image that belongs to disk %s of %s, and "
+					"a CD drive would lock that VM out of it: insert a copy "
+					"instead",
 					link, field_text(disk, "target"), field_text(vm, "name"));
 				return false;
 			}
@@ -85,8 +86,8 @@ static bool cd_link_is_fit(struct ctl *ctl, const char *path, const char *real,
 	if (known || !named || volume_disk_name(volumes, path, &volume))
 		return cd_is_no_disk(ctl, path, known ?: real, ret_error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "%s leads to %s, which is on no volume, so other nodes may not "
-				    "find it: copy the image to the volume", path, real);
+				    "%s points to %s, which is not on a volume, so other nodes may "
+				    "not find it: copy the image to the volume", path, real);
 	return false;
 }
 
@@ -97,13 +98,13 @@ bool cd_image_is_fit(struct ctl *ctl, const char *path, struct ctl_error *ret_er
 	struct stat st;
 
 	if (!real && (errno == ENOENT || errno == ELOOP) && lstat(path, &st) == 0)
-		fault = "is a symbolic link that leads to no file: name the image itself";
+		fault = "is a broken symbolic link: specify the image itself";
 	else if (!real || stat(real, &st) < 0)
 		return true;
 	else if (S_ISDIR(st.st_mode))
-		fault = "is a directory: name the image in it";
+		fault = "is a directory: specify the image file in it";
 	else if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode))
-		fault = "is neither a file nor a block device: name a CD image";
+		fault = "is neither a file nor a block device: specify a CD image";
 	else
 		return strcmp(real, path) == 0 || cd_link_is_fit(ctl, path, real, ret_error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s %s", path, fault);
@@ -144,7 +145,7 @@ bool cd_image_edit_is_fit(struct ctl *ctl, const char *before, const char *after
 		if (!cd_image_is_fit(ctl, item->name, ret_error))
 			return false;
 		if (!item->optional && access(item->name, F_OK) < 0 && errno == ENOENT)
-			ctl_say("Warning: this node does not find %s, the image of drive %s",
+			ctl_say("Warning: this node cannot find %s, the image in drive %s",
 				item->name, item->target);
 	}
 	return true;

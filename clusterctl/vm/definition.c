@@ -71,17 +71,17 @@ static const struct {
 	{ "managed", "managed", put_bool, "yes or no" },
 	{ "template", "template", put_bool, "yes or no" },
 	{ "os", "os", put_text, "windows or other" },
-	{ "owners", "possible_owners", put_names, "names of nodes" },
-	{ "prefer", "preferred_owners", put_names, "names of nodes" },
-	{ "apart", "apart", put_text, "names with commas in between" },
-	{ "spread", "spread", put_text, "names with commas in between" },
-	{ "together", "together", put_text, "names with commas in between" },
-	{ "near", "near", put_text, "names with commas in between" },
-	{ "tags", "tags", put_text, "names with commas in between" },
+	{ "owners", "possible_owners", put_names, "a list of node names" },
+	{ "prefer", "preferred_owners", put_names, "a list of node names" },
+	{ "apart", "apart", put_text, "a comma-separated list of names" },
+	{ "spread", "spread", put_text, "a comma-separated list of names" },
+	{ "together", "together", put_text, "a comma-separated list of names" },
+	{ "near", "near", put_text, "a comma-separated list of names" },
+	{ "tags", "tags", put_text, "a comma-separated list of names" },
 	{ "notes", "notes", put_text, "a line of text" },
-	{ "after", "after", put_names, "names of VMs" },
+	{ "after", "after", put_names, "a list of VM names" },
 	{ "ready", "ready", put_text, "started, delay:30s, agent or tcp:IP-ADDRESS:PORT" },
-	{ "stop_timeout", "stop_timeout_s", put_seconds, "a time like 90s or 5m, at most 24h" },
+	{ "stop_timeout", "stop_timeout_s", put_seconds, "a duration like 90s or 5m, at most 24h" },
 };
 
 /* Checks the value of a key with few choices, so that it is refused before anything is added. */
@@ -162,8 +162,9 @@ static void warn_of_twin(const json_t *vms, const json_t *vm)
 	const char *mac, *twin = identity_twin(vms, vm, &mac);
 
 	if (twin)
-		ctl_say("Warning: %s has a network card with the address %s, too: on one network "
-			"neither is reached reliably. clusterctl vm edit %s changes it.",
+		ctl_say("Warning: %s also has a network card with the MAC address %s: on the same "
+			"network, neither VM is reliably reachable. Change the address with "
+			"clusterctl vm edit %s.",
 			twin, mac, field_text(vm, "name"));
 }
 
@@ -215,7 +216,8 @@ static bool set_later(struct ctl *ctl, const char *name, json_t *changes,
 		json_decref(verdict);
 		return true;
 	}
-	*ret_error = ctl_error_make(error.exit, "invalid", "%s is added, but not all is set: %s",
+	*ret_error = ctl_error_make(error.exit, "invalid",
+				    "%s was added, but not all settings were applied: %s",
 				    name, error.text);
 	ctl_error_free(&error);
 	return false;

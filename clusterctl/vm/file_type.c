@@ -42,13 +42,12 @@ static enum file_type judge_mark(const struct buf *head, struct buf *why)
 		{ 0, 4, "\x89LZO", "compressed: unpack it with lzop -d first" },
 		{ 0, 4, "Rar!", "compressed: unpack it with unrar x first" },
 		{ 0, 4, "VMA\0",
-		  "a backup of Proxmox VE: vma extract FILE DIRECTORY, there, takes the disks "
-		  "out" },
+		  "a Proxmox VE backup: extract its disks on the Proxmox host with vma extract "
+		  "FILE DIRECTORY" },
 		{ 0, 4, "\x14\x20\x28\x01",
-		  "the description of a guest of Hyper-V, which only Hyper-V reads: import its "
-		  "disks "
-		  "(.vhdx)" },
-		{ 0, 4, "MRVN", "what the BIOS of a guest of VMware remembers: import the .vmx" },
+		  "a Hyper-V configuration file, which only Hyper-V can read: import the VM's "
+		  "disks (.vhdx)" },
+		{ 0, 4, "MRVN", "a VMware NVRAM file: import the .vmx file" },
 		{ 0, 4, "%PDF", "a PDF document" },
 		{ 0, 4,
 		  "\x7f"
@@ -98,24 +97,20 @@ static enum file_type judge_xml(const char *text, struct buf *why)
 	static const struct {
 		const char *root, *what;
 	} others[] = {
-		{ "html", "a web page, as a server sends it in place of a file: fetch it again, "
-			  "and "
-			  "see what the page says" },
+		{ "html", "a web page, which a server may have sent instead of the file: read the "
+		  "page, and download the file again" },
 		{ "!DOCTYPE", "XML with a document type (<!DOCTYPE>), which could pull in other "
 			      "files: remove that declaration" },
-		{ "VirtualBox", "the description of a guest of VirtualBox: VBoxManage export NAME "
-				"-o "
-				"NAME.ova writes one that can be imported" },
-		{ "configuration", "the description of a guest of Hyper-V: import its disks "
-				   "(.vhdx, "
-				   ".vhd)" },
-		{ "ParallelsVirtualMachine", "the description of a guest of Parallels: import its "
-					     "disks (.hds)" },
-		{ "domainsnapshot", "the description of a snapshot: virsh dumpxml --inactive NAME "
-				    "writes that of the guest" },
-		{ "domstatus", "what libvirt remembers of a guest that runs: virsh dumpxml "
-			       "--inactive "
-			       "NAME writes its definition" },
+		{ "VirtualBox", "a VirtualBox configuration file: export the VM with VBoxManage "
+		  "export NAME -o NAME.ova, and import that file" },
+		{ "configuration",
+		  "a Hyper-V configuration file: import the VM's disks (.vhdx, .vhd)" },
+		{ "ParallelsVirtualMachine",
+		  "a Parallels configuration file: import the VM's disks (.hds)" },
+		{ "domainsnapshot", "a snapshot description: get the VM's definition with virsh "
+		  "dumpxml --inactive NAME" },
+		{ "domstatus", "libvirt's status file for a running guest: get the definition with "
+		  "virsh dumpxml --inactive NAME" },
 	};
 	_cleanup_(freep) char *root = root_of(text);
 
@@ -142,9 +137,9 @@ static enum file_type judge_text(const char *text, struct buf *why)
 		return BROUGHT_PROXMOX;
 	if (strstr(text, "<domain"))
 		return file_type_refuse(
-			why, "there is other text before the definition in it: remove what "
-			     "stands before <domain");
-	return file_type_refuse(why, "it is text and no disk: \"%.*s\"",
+			why, "the file has other text before the definition: remove everything "
+			"before <domain");
+	return file_type_refuse(why, "it is a text file, not a disk image: \"%.*s\"",
 				(int)(strcspn(line, "\r\n") < 60 ? strcspn(line, "\r\n") : 60),
 				line);
 }
@@ -170,7 +165,7 @@ enum file_type file_type_look(const char *path, struct buf *why)
 	if (fd >= 0)
 		close(fd);
 	if (n == 0)
-		return file_type_refuse(why, "it is empty: bring it again");
+		return file_type_refuse(why, "the file is empty: copy it from the source again");
 	head.len = n > 0 ? (size_t)n : 0;
 	return file_type_judge(&head, why);
 }
@@ -217,10 +212,11 @@ int file_type_find(const char *path, char **ret, struct buf *why)
 		return 0;
 	}
 	if (n)
-		buf_printf(why, "%zu guests are described in it (%s): name one of these files", n,
+		buf_printf(why, "it contains the configurations of %zu VMs (%s): specify one of "
+			   "these files", n,
 			   endings[best]);
 	else
-		buf_append_str(why, "no guest is described in it, by a .vmx, .ovf, .ova, .conf or "
-				    ".xml; disk images are named themselves");
+		buf_append_str(why, "it contains no VM configuration (.vmx, .ovf, .ova, .conf or "
+			       ".xml); to import disk images, specify the image files");
 	return -EINVAL;
 }

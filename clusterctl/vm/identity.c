@@ -60,7 +60,8 @@ bool identity_keeps_mac(const json_t *vms, const char *mac)
 	const char *owner = identity_of_mac(vms, mac);
 
 	if (owner)
-		ctl_say("- its MAC address %s is that of %s: it gets a new one", mac, owner);
+		ctl_say("- its MAC address %s is already used by %s, so it gets a new one",
+			mac, owner);
 	return !owner;
 }
 
@@ -79,8 +80,8 @@ bool identity_keeps_uuid(const json_t *vms, const char *uuid)
 	const char *owner = identity_of_uuid(vms, uuid);
 
 	if (owner)
-		ctl_say("- the uuid of its machine is that of %s: it gets a new one, and licences, "
-			"as that of Windows, may have to be activated again",
+		ctl_say("- its machine UUID is already used by %s, so it gets a new one: Windows "
+			"and other licensed software may have to be activated again",
 			owner);
 	return !owner;
 }

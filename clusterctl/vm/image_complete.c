@@ -204,8 +204,8 @@ int image_complete_check(const struct image *image, uint64_t within, struct buf 
 	if (!lacks && r == 0 && strncmp(image->format, "qcow", strlen("qcow")) == 0)
 		r = run_image_map(image, size, &lacks, why);
 	if (r == 0 && lacks) {
-		buf_append_str(why, "a part of it is missing, as after a copy that was "
-				    "interrupted: bring it again");
+		buf_append_str(why, "the image is incomplete, possibly from an interrupted copy: "
+			       "copy it again");
 		r = -EINVAL;
 	}
 	return r;

@@ -96,10 +96,10 @@ static bool is_itself(const char *path, const char *other)
 static int refuse_outside_archive(const char *other, struct buf *why)
 {
 	return image_refuse(why,
-			    "a disk in it takes data from another file, %s, which could give a "
-			    "file of this machine to the guest: if you trust the archive, unpack "
-			    "it with tar into an empty directory, and import its .ovf file",
-			    *other ? other : "without a name");
+			    "a disk in the archive reads data from another file (%s), which could "
+			    "expose a file on this machine to the guest: if you trust the archive, "
+			    "unpack it with tar into an empty directory, and import its .ovf file",
+			    *other ? other : "unnamed");
 }
 
 static int add_part(struct image *image, const char *other, struct buf *why)
@@ -111,9 +111,9 @@ static int add_part(struct image *image, const char *other, struct buf *why)
 	if (!is_beside(image->path, other))
 		return image_refuse(
 			why,
-			"it says that its data are in %s, which does not lie beside it: "
-			"such an image can be made to give away other files; if that "
-			"is right, bring both into one directory",
+			"the image keeps its data in %s, which is not in the same directory, and "
+			"could expose other files that way; if the reference is correct, put both "
+			"files in one directory",
 			other);
 	if (image->parts_n == PARTS_MAX)
 		return image_refuse(why, "it consists of more than %d files", PARTS_MAX);
@@ -152,7 +152,8 @@ static int judge_parts(const json_t *info, struct image *image, struct buf *why)
 	}
 	if (r == 0 && field_true(specific, "corrupt"))
 		return image_refuse(why,
-				    "it is marked as damaged: see what qemu-img check says of it");
+				    "the image is marked as damaged: inspect it with qemu-img "
+				    "check");
 	return r;
 }
 
@@ -171,10 +172,10 @@ static int judge_backing(const json_t *info, struct image *image, struct buf *wh
 		return refuse_outside_archive(name, why);
 	if (!is_beside(image->path, full))
 		return image_refuse(why,
-				    "it only has the changes to %s, which does not lie beside it: "
-				    "bring both into one directory, or merge its snapshots where "
-				    "it comes from",
-				    *full ? full : "a file without a name");
+				    "the image contains only the changes to %s, which is not in "
+				    "the same directory: put both files in one directory, or merge "
+				    "its snapshots on the source host",
+				    *full ? full : "an unnamed file");
 	image->backing = mem_strdup(full);
 	image->backing_format = *format ? mem_strdup(format) : NULL;
 	return 0;
@@ -201,13 +202,15 @@ static int image_judge_info(const json_t *info, struct image *image, struct buf 
 	int r;
 
 	if (!json_is_object(info) || !*format)
-		return image_refuse(why, "what qemu-img says of it is not understood");
+		return image_refuse(why, "the output of qemu-img for this image cannot be parsed");
 	if (field_true(info, "encrypted") || strcmp(format, "luks") == 0)
-		return image_refuse(why, "it is encrypted: import a copy that is not");
+		return image_refuse(why, "the image is encrypted: import an unencrypted copy");
 	if (!format_is_known(format))
-		return image_refuse(why, "it is a %s image; " TAKEN " ones are taken", format);
+		return image_refuse(why,
+				    "it is a %s image; only " TAKEN " images are supported",
+				    format);
 	if (size < SECTOR)
-		return image_refuse(why, "there is no disk in it");
+		return image_refuse(why, "the image contains no disk");
 	image->format = mem_strdup(format);
 	image->size = (uint64_t)size;
 	r = judge_parts(info, image, why);
@@ -266,11 +269,11 @@ static int check_disk(const char *path, struct buf *why)
 		return 0;
 	case BROUGHT_OVA:
 		return image_refuse(why,
-				    "it is an archive (an OVA is one): unpack it with tar first");
+				    "it is an archive (such as an OVA): unpack it with tar first");
 	case BROUGHT_OTHER:
 		return image_refuse(why, "%s", buf_str(&said));
 	default:
-		return image_refuse(why, "it is the description of a guest, and no disk");
+		return image_refuse(why, "it is a VM configuration file, not a disk image");
 	}
 }
 
@@ -280,10 +283,11 @@ static int check_beside(const char *path, struct buf *why)
 	struct stat st;
 
 	if (lstat(path, &st) < 0)
-		return image_refuse(why, "%s, which is a part of it, cannot be read: %s", path,
+		return image_refuse(why, "%s, which is part of the image, cannot be read: %s", path,
 				    strerror(errno));
 	if (!S_ISREG(st.st_mode))
-		return image_refuse(why, "%s, which is a part of it, is no plain file", path);
+		return image_refuse(why,
+				    "%s, which is part of the image, is not a regular file", path);
 	return 0;
 }
 
@@ -331,8 +335,8 @@ static int check_whole(const char *path, struct buf *why)
 		if (at == n)
 			return image_refuse(
 				why,
-				"it is a part of a disk: name %.*s.vmdk, a small file that "
-				"describes it, and have all parts beside that",
+				"it is only one part of a disk: specify the small descriptor file "
+				"%.*s.vmdk, and keep all parts in the same directory",
 				(int)(len - n), path);
 	}
 	return 0;
@@ -416,13 +420,14 @@ static int read_one(const char *path, const char *format, const struct span *spa
 	 * The format may come from a definition or an image, and could be a way to reach a server.
 	 */
 	if (format && !format_is_known(format))
-		return image_refuse(why, "its format is said to be '%s'; " TAKEN " are taken",
+		return image_refuse(why,
+				    "its format is given as '%s'; only " TAKEN " are supported",
 				    format);
 	if (vhd == VHD_CHANGES)
 		return image_refuse(
-			why, "it only has the changes since a checkpoint or snapshot: delete "
-			     "those where it comes from, which merges them into one disk, "
-			     "and bring that");
+			why, "the image contains only the changes since a checkpoint or snapshot: "
+			"delete those on the source host, which merges them into one disk, and "
+			"import that disk");
 	if (!span->size && check_whole(path, why) < 0)
 		return -EINVAL;
 	r = ask_info(path, vhd ? "vpc" : format, span, &image, why);
@@ -461,7 +466,7 @@ static int check_chain(struct image *top, struct buf *why)
 		path = steal_ptr(image.backing);
 		format = steal_ptr(image.backing_format);
 	}
-	return path ? image_refuse(why, "it is a chain of more than %d files", CHAIN_MAX) : 0;
+	return path ? image_refuse(why, "its backing chain has more than %d files", CHAIN_MAX) : 0;
 }
 
 static int image_read_checked(const char *path, const char *format, const struct span *span,
@@ -566,7 +571,7 @@ static int read_head(const struct image *image, struct buf *ret, struct buf *why
 	argv_addf(&tool.words, "of=%s", file);
 	r = image_run_tool(&tool, why);
 	if (r == 0 && image_read_start(file, ret) < 0)
-		r = image_refuse(why, "its beginning cannot be read");
+		r = image_refuse(why, "the start of the image cannot be read");
 	unlink(file);
 	rmdir(directory);
 	return r;

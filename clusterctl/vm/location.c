@@ -69,8 +69,8 @@ static char *remote_uri(struct ctl *ctl, const char *node, struct ctl_error *ret
 	if (!uri)
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "invalid",
-				       "no way to reach libvirt on %s: its address is '%s' and "
-				       "the setting migration.connect_uri '%s'",
+				       "cannot build the libvirt URI for %s: its address is '%s', "
+				       "and the setting migration.connect_uri is '%s'",
 				       node, address, pattern);
 	json_decref(settings);
 	json_decref(nodes);

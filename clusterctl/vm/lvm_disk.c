@@ -73,8 +73,7 @@ static bool lvm_disk_give_up(struct ctl *ctl, const char *volume, const char *na
 	struct ctl_error later = { 0 };
 
 	*ret_error = ctl_error_make(EXIT_FAILED, "timeout",
-				    "the disk %s is not there yet on volume %s, and is given "
-				    "up%s%s",
+				    "gave up waiting for disk %s to be created on volume %s%s%s",
 				    name, volume, *why ? ": " : "", why);
 	if (!volume_disk_drop(ctl, volume, name, &later))
 		ctl_error_free(&later);
@@ -110,7 +109,8 @@ static bool lvm_disk_await(struct ctl *ctl, const char *volume, const char *name
 		if (!now || there)
 			return there;
 		if (subprocess_interrupted())
-			return lvm_disk_give_up(ctl, volume, name, "it was interrupted", ret_error);
+			return lvm_disk_give_up(ctl, volume, name,
+						"the command was interrupted", ret_error);
 		/* The deadline would interrupt the next query. */
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms)
 			return lvm_disk_give_up(ctl, volume, name, why, ret_error);
@@ -167,20 +167,20 @@ static bool lvm_disk_await_size(struct ctl *ctl, const char *volume, const char 
 
 		json_decref(now);
 		if (!now)
-			ctl_say("%s may still grow on volume %s; if you repeat the command, give "
-				"the whole size, not one with +", name, volume);
+			ctl_say("%s may still grow on volume %s; if you repeat the command, "
+				"specify the total size, not +SIZE", name, volume);
 		if (!now || there)
 			return there;
 		if (!comes) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "stale",
-						    "the growth of %s was given up meanwhile",
+						    "the resize of %s was aborted in the meantime",
 						    name);
 			return false;
 		}
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_PAUSE_MS >= ctl->end_ms) {
 			*ret_error = ctl_error_make(EXIT_UNKNOWN, "timeout",
-						    "%s still grows on volume %s%s%s; repeat the "
-						    "command with the whole size, not with +",
+						    "%s is still growing on volume %s%s%s; repeat "
+						    "the command with the total size, not +SIZE",
 						    name, volume, *why ? ": " : "", why);
 			return false;
 		}

@@ -87,11 +87,12 @@ static bool find_volume(const json_t *volumes, const char *name, const json_t **
 		}
 		buf_printf(&names, "%s%s", i ? ", " : "", field_text(volume, "name"));
 	}
-	*ret_error = names.len ? ctl_error_no_such(name, "there is no volume '%s'; there is %s",
+	*ret_error = names.len ? ctl_error_no_such(name,
+						   "there is no volume '%s'; available volumes: %s",
 						   name, buf_str(&names))
 			       : ctl_error_no_such(name,
-						   "there is no volume '%s', nor any other: "
-						   "clusterctl volume add adds one",
+						   "there is no volume '%s', nor any other: add "
+						   "one with clusterctl volume add",
 						   name);
 	return false;
 }
@@ -107,7 +108,7 @@ char *new_disk_resolve(const json_t *volumes, const char *word, struct ctl_error
 	if (!colon || !colon[1]) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "invalid",
-				       "'%s' is neither a path from / on nor VOLUME:FILE, like "
+				       "'%s' must be an absolute path or VOLUME:FILE, like "
 				       "data1:web1.qcow2",
 				       word);
 		return NULL;
@@ -124,8 +125,9 @@ static bool read_bytes(const char *text, struct new_disk *disk, struct ctl_error
 	if (!no_unit && text_parse_size(text, &disk->bytes) == 0 && disk->bytes)
 		return true;
 	*ret_error =
-		ctl_error_make(EXIT_FAILED, "invalid", "a size is like 20G or 512M, not '%s'%s",
-			       text, no_unit ? ": it has no unit" : "");
+		ctl_error_make(EXIT_FAILED, "invalid",
+			       "the size must look like 20G or 512M, not '%s'%s",
+			       text, no_unit ? ": the unit is missing" : "");
 	return false;
 }
 
@@ -151,9 +153,9 @@ static bool disk_read_option(char *word, struct new_disk *disk, struct ctl_error
 	if (strcmp(word, "format") == 0)
 		spelling_explain("format", value ? value : "", formats, ARRAY_SIZE(formats), &why);
 	else if (strcmp(word, "thin") == 0)
-		buf_printf(&why, "thin is yes or no, not '%s'", value);
+		buf_printf(&why, "thin must be yes or no, not '%s'", value);
 	else
-		spelling_explain("what follows the size of a disk", word, keys, ARRAY_SIZE(keys),
+		spelling_explain("an option after the disk size", word, keys, ARRAY_SIZE(keys),
 				 &why);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
 	return false;
@@ -166,8 +168,8 @@ static bool check_device(struct new_disk *disk, struct ctl_error *ret_error)
 		return true;
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "invalid",
-		"the volume %s has no files, and a disk there is a raw device with all its room: "
-		"leave %s out, or choose a volume of another kind",
+		"volume %s cannot hold files, so its disks are fully allocated raw devices: omit "
+		"%s, or choose another type of volume",
 		field_text(disk->volume, "name"), disk->thin ? "thin" : "format=qcow2");
 	return false;
 }
@@ -181,7 +183,8 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 
 	if (disks->n == NEWDISKS_MAX) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "limit",
-					    "at most %d disks are made at a time", NEWDISKS_MAX);
+					    "at most %d disks can be created at a time",
+					    NEWDISKS_MAX);
 		return false;
 	}
 	if (*word == '/') {
@@ -193,7 +196,8 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 	if (!rest) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "invalid",
-				       "a new disk is VOLUME:SIZE, like data1:20G, not '%s'", word);
+				       "a new disk must be given as VOLUME:SIZE, like data1:20G, "
+				       "not '%s'", word);
 		return false;
 	}
 	*rest++ = '\0';
@@ -373,14 +377,14 @@ static bool disks_check_room(const struct new_disks *disks, const json_t *volume
 	if (now > free_bytes) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "no-capacity",
-				       "the volume %s has %s left, and %s is wanted: make room, "
-				       "or choose another volume",
+				       "volume %s has %s free, but %s is needed: free up space, or "
+				       "choose another volume",
 				       name, there, text_format_bytes(wanted, now));
 		return false;
 	}
 	if (later > free_bytes)
-		ctl_say("Warning: the volume %s has %s left, and the disks can grow to %s: the "
-			"guest stands still when it is full.",
+		ctl_say("Warning: volume %s has %s free, but the disks can grow to %s: the guest "
+			"will be paused if the volume fills up.",
 			name, there, text_format_bytes(wanted, later));
 	return true;
 }
@@ -402,15 +406,16 @@ static bool disks_create_files(struct new_disks *disks, const json_t *volume,
 		path = staging_path(incoming, disk->file);
 		if (new_disk_create(path, disk->format, disk->bytes, disk->thin, &said) == 0)
 			continue;
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not made: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot create %s: %s",
 					    disk->path, said);
 		return false;
 	}
 	if (subprocess_interrupted())
-		buf_append_str(&why, "it was interrupted");
+		buf_append_str(&why, "the command was interrupted");
 	else if (staging_land(incoming, &why) == 0)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "no disk is made: %s", buf_str(&why));
+	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
+				    "no disk was created: %s", buf_str(&why));
 	return false;
 }
 
@@ -422,8 +427,9 @@ static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 
 	if (!new_disk_volume_is_mounted(first->volume)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "the volume %s is not mounted on this node: make the "
-					    "disk on one that has it (clusterctl volume list)",
+					    "volume %s is not mounted on this node: create the "
+					    "disk on a node that has it mounted (clusterctl volume "
+					    "list)",
 					    field_text(first->volume, "name"));
 		return false;
 	}
@@ -464,7 +470,8 @@ static void disk_drop_device(struct new_disks *disks, struct new_disk *disk)
 
 	if (disk->asked && !volume_disk_drop(disks->ctl, field_text(disk->volume, "name"),
 					     disk_base_name(disk), &error)) {
-		ctl_say("%s, which was made for it, stays: %s", disk->path, error.text);
+		ctl_say("The newly created disk %s could not be removed: %s",
+			disk->path, error.text);
 		ctl_error_free(&error);
 	}
 	disk->asked = false;

@@ -177,7 +177,8 @@ int ova_read(const char *path, struct ova *ret, struct buf *why)
 			   "with tar, and import its .ovf file", FILES_MAX);
 	else if (reader.at < reader.end && pread(reader.fd, &next, 1, (off_t)reader.at) == 1 &&
 		 next)
-		buf_append_str(why, "the archive is damaged or cut off: bring it again");
+		buf_append_str(why, "the archive is damaged or truncated: copy it from the source "
+			       "again");
 	if (why->len)
 		ova_free(&ova);
 	free(reader.name);
@@ -241,8 +242,8 @@ int ova_text(const char *path, const struct ova *ova, const char *end, size_t ma
 		return -EINVAL;
 	}
 	buf_printf(why,
-		   "it is an archive without a description of a guest (%s): unpack it with "
-		   "tar, and name its disks",
+		   "the archive contains no VM description (%s): unpack it with tar, and import "
+		   "its disks",
 		   end);
 	return -EINVAL;
 }

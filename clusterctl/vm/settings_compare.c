@@ -96,7 +96,8 @@ void settings_say_replicas(const json_t *source, const char *name)
 	size_t i;
 
 	json_array_foreach(json_object_get(json_object_get(source, "site"), "replicas"), i, replica)
-		ctl_say("%s is sent to %s, and %s is not: clusterctl replica add %s --to %s",
+		ctl_say("%s is replicated to %s, but %s is not: to replicate it, run clusterctl "
+			"replica add %s --to %s",
 			field_text(source, "name"), field_text(replica, "peer"), name, name,
 			field_text(replica, "peer"));
 }

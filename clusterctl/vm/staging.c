@@ -164,7 +164,7 @@ static int staging_create(const char *volume, const char *name, bool joins, stru
 	if (!joins && lstat(incoming->place, &st) == 0)
 		r = staging_fail(why, EEXIST, STAGING_PLACE_TAKEN, incoming->place);
 	else if ((r = staging_make_dirs(incoming)) < 0)
-		staging_fail(why, -r, "nothing can be written to %s: %s", volume, strerror(-r));
+		staging_fail(why, -r, "cannot write to %s: %s", volume, strerror(-r));
 	if (r < 0)
 		staging_close(incoming);
 	else
@@ -205,13 +205,13 @@ int staging_resume(const char *volume, const char *name, struct incoming **ret, 
 		incoming->lock = take_lock(incoming->work, O_CREAT);
 		if (incoming->lock < 0)
 			return staging_fail(why, EBUSY,
-					    "%s cannot be locked: if another import of %s is "
-					    "at work, wait for its end",
+					    "cannot lock %s: if another import of %s is running, "
+					    "wait for it to finish",
 					    incoming->work, name);
 		r = make_directory(incoming->files);
 	}
 	if (r < 0)
-		return staging_fail(why, -r, "nothing can be written to %s: %s", volume,
+		return staging_fail(why, -r, "cannot write to %s: %s", volume,
 				    strerror(-r));
 	*ret = steal_ptr(incoming);
 	return 0;
@@ -289,7 +289,7 @@ static int staging_link_file(struct incoming *incoming, const char *file, struct
 
 	if (link(from, to) < 0)
 		return staging_fail(why, errno, "%s%s%s", to,
-				    errno == EEXIST ? " is there already" : ": ",
+				    errno == EEXIST ? " already exists" : ": ",
 				    errno == EEXIST ? "" : strerror(errno));
 	argv_add(&incoming->joined, to);
 	return 0;
@@ -315,7 +315,7 @@ static int join_all(struct incoming *incoming, struct buf *why)
 		closedir(list);
 	if (r == 0 && ((r = staging_sync_path(incoming->place)) < 0 ||
 		       (r = sync_volume(incoming)) < 0))
-		staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
+		staging_fail(why, -r, "%s may not have been flushed to disk: %s", incoming->place,
 			     strerror(-r));
 	if (r < 0)
 		staging_undo(incoming);
@@ -341,16 +341,17 @@ int staging_land(struct incoming *incoming, struct buf *why)
 	if (r == 0 && chmod(incoming->files, SEARCH_ONLY) < 0)
 		r = -errno;
 	if (r < 0)
-		return staging_fail(why, -r, "%s cannot be written to its disk: %s",
+		return staging_fail(why, -r, "cannot flush %s to disk: %s",
 				    incoming->files, strerror(-r));
 	/* A directory takes the place of another one only if that is empty. */
 	if (rename(incoming->files, incoming->place) < 0)
-		return staging_fail(why, errno, "%s cannot become %s: %s", incoming->files,
+		return staging_fail(why, errno, "cannot rename %s to %s: %s", incoming->files,
 				    incoming->place, strerror(errno));
 	incoming->lasts = false;
 	r = sync_volume(incoming);
 	if (r < 0)
-		return staging_fail(why, -r, "%s may not be on its disk: %s", incoming->place,
+		return staging_fail(why, -r,
+				    "%s may not have been flushed to disk: %s", incoming->place,
 				    strerror(-r));
 	return 0;
 }

@@ -24,9 +24,9 @@ struct incoming;
 
 /* It advises no removal: the cluster may not know every use of a file, such as a backing file. */
 #define STAGING_PLACE_TAKEN                                                                        \
-	"%s is there already, and may hold the only disks of a guest, also of one that was "       \
-	"removed: give the VM another name, or choose another volume. clusterctl volume vms "      \
-	"lists the disks that no VM has"
+	"%s already exists, and may hold the only copy of a VM's disks, even if that VM was " \
+	"removed: give the new VM another name, or choose another volume. clusterctl volume vms " \
+	"lists the disks that no VM uses"
 
 /* For the files of a directory of that name. volume: its path. -errno with a sentence in why. */
 int staging_open(const char *volume, const char *name, struct incoming **ret, struct buf *why);

@@ -378,7 +378,7 @@ static void begin_reading(struct client *client, const char *verb, const json_t 
 		return;
 	}
 	if (!read_request_is_for_all(verb))
-		log_info("%s begins user=%s", verb, client->peer.name);
+		log_info("%s started user=%s", verb, client->peer.name);
 	control_client_set_state(client, READING);
 	control_client_go_on(client);
 }

@@ -241,7 +241,7 @@ static void begin_backup(struct client *client, const json_t *request)
 	else if (!operator->store || store_backup_begin(operator->store) < 0)
 		control_client_refuse(client, "busy", MSG_BACKUP_BUSY);
 	else {
-		log_info("backup begins user=%s", client->peer.name);
+		log_info("backup started user=%s", client->peer.name);
 		control_client_set_state(client, COPYING);
 		control_client_listen(client);
 	}
@@ -278,7 +278,7 @@ void control_client_backed_up(struct client *client)
 		control_client_refuse(client, "not-ready", MSG_BACKUP_FAILED, why);
 		return;
 	}
-	log_info("backup made index=%" PRIu64 " size=%" PRIu64, copy.index, copy.size);
+	log_info("backup created index=%" PRIu64 " size=%" PRIu64, copy.index, copy.size);
 	client->unsent_fd = copy.fd;
 	control_client_send(client, data_of_backup(operator, &copy), true);
 }

@@ -13,11 +13,11 @@
 
 static const struct view_field cpu_fields[] = {
 	{ "name", TEXT, "the node" },
-	{ "vendor", TEXT, "the vendor of its processor" },
-	{ "model", TEXT, "the model of its processor" },
+	{ "vendor", TEXT, "its CPU vendor" },
+	{ "model", TEXT, "its CPU model" },
 	{ "gives", TEXT, "the model that VMs with `cpu=cluster` get" },
-	{ "features", TEXT, "the features that they get" },
-	{ "beyond", TEXT, "the features that the node has beyond these" },
+	{ "features", TEXT, "the CPU features that those VMs get" },
+	{ "beyond", TEXT, "the node's additional CPU features" },
 	{ 0 },
 };
 const struct view_table view_cpu = { "Processor", NULL, cpu_fields };
@@ -45,15 +45,15 @@ json_t *migration_targets_cpu(const struct view_source *source, const void *reco
 
 static const struct view_field target_fields[] = {
 	{ "name", TEXT, "the node" },
-	{ "ok", BOOLEAN, "the VM can go there" },
+	{ "ok", BOOLEAN, "the VM can move to this node" },
 	{ "answer", TEXT, "`yes`, `no` or `unknown`" },
 	{ "why", TEXT, "if not, why" },
 	{ "cpu_why", TEXT,
-	  "why the CPU or machine type of the running or saved guest does not fit there, even if "
-	  "`why` names another obstacle; else `\"\"`" },
+	  "why the node does not support the CPU or machine type of the running or saved guest, "
+	  "even if `why` names another obstacle; else `\"\"`" },
 	{ 0 },
 };
-static const struct view_table target_table = { "Possible node", NULL, target_fields };
+static const struct view_table target_table = { "Migration target", NULL, target_fields };
 
 static json_t *reach_of_cpu(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
 {
@@ -118,10 +118,11 @@ static const struct view_field reach_fields[] = {
 	{ "uuid" },
 	{ "drain" },
 	{ "cpu" },
-	{ "model", TEXT, "the processor model that it has; `\"\"`: it is off", reach_model },
-	{ "gain", TEXT, "the processor features that it would get by another start", reach_gain },
+	{ "model", TEXT, "the VM's current CPU model; `\"\"`: the VM is off", reach_model },
+	{ "gain", TEXT, "the CPU features that the VM would gain at its next start", reach_gain },
 	{ "nodes", OBJECTS, "all other nodes", reach_nodes, &target_table },
 	{ 0 },
 };
-const struct view_table view_reach = { "Reach of a VM", &wire__vm__descriptor, reach_fields,
+const struct view_table view_reach = { "Migration targets of a VM",
+				       &wire__vm__descriptor, reach_fields,
 				       .like = &view_vm };

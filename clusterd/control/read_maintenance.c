@@ -23,12 +23,12 @@ static json_t *turn_awaited_job(const struct view *view)
 static const struct view_field turn_fields[] = {
 	{ "node", NUMBER, "the id of the node" },
 	{ "node_name", NODE_NAME, "its name", .from = "node" },
-	{ "step", WORD, "how far it is" },
-	{ "since_ms", NUMBER, "since when; 0: it has not begun" },
+	{ "step", WORD, "the node's current step" },
+	{ "since_ms", NUMBER, "when that step started; 0: not started" },
 	{ "reason", TEXT, "why that step has failed; else `\"\"`" },
 	{ "waits_for", NUMBER, "the operation of a job that the node waits for; 0: none",
 	  turn_awaited_job },
-	{ "was_drained", BOOLEAN, "it was drained before, and stays so" },
+	{ "was_drained", BOOLEAN, "the node was already drained, and stays drained" },
 	{ 0 },
 };
 static const struct view_table turn_table = { "Turn", &wire__turn__descriptor, turn_fields };
@@ -46,14 +46,14 @@ static json_t *maintenance_problem(const struct view *view)
 
 static const struct view_field maintenance_fields[] = {
 	{ "state", WORD, "its state; `stopped`: a step has failed" },
-	{ "problem", TEXT, "then a sentence that says so", maintenance_problem },
-	{ "turns", OBJECTS, "its nodes, in their order", .of = &turn_table },
+	{ "problem", TEXT, "if it has stopped, a description of the failure", maintenance_problem },
+	{ "turns", OBJECTS, "its nodes, in order", .of = &turn_table },
 	{ "packages", BOOLEAN, "it upgrades the packages" },
 	{ "reboot", WORD, "whether nodes reboot" },
 	{ "parallel", NUMBER, "how many nodes at a time, after the first" },
-	{ "soak_s", NUMBER, "how long it waits after the first" },
-	{ "not_before_ms", NUMBER, "the next node waits for this time; 0: for none" },
-	{ "who", TEXT, "who has ordered it" },
+	{ "soak_s", NUMBER, "how long to wait after the first node" },
+	{ "not_before_ms", NUMBER, "the earliest time for the next node; 0: no wait" },
+	{ "who", TEXT, "who started the maintenance" },
 	{ "begun_ms", NUMBER, "when" },
 	{ 0 },
 };

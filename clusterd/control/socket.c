@@ -136,7 +136,8 @@ static void check_client(struct client *client, uint64_t now)
 	uint64_t age = now - client->since_ms;
 
 	if (client->unsent && age > OPERATOR_UNREAD_MS) {
-		log_info("operator dropped user=%s reason=\"does not read\"", client->peer.name);
+		log_info("operator dropped user=%s reason=\"the client does not read its replies\"",
+			 client->peer.name);
 		control_client_drop(client);
 	} else if (client->state == WAITING && age > OPERATOR_ANSWER_MS)
 		control_client_refuse(client, "unknown-outcome", MSG_REQUEST_UNANSWERED,

@@ -107,14 +107,14 @@ static int copy_check_room(struct copying *copying)
 	}
 	if (pages > STORE_COPY_MAX / STORE_PAGE_BYTES) {
 		snprintf(copying->why, sizeof(copying->why),
-			 "the store is larger than %d MiB, which is the most that is copied",
+			 "the store is larger than the backup limit of %d MiB",
 			 STORE_COPY_MAX / (1024 * 1024));
 		return -EFBIG;
 	}
 	if ((uint64_t)room.f_bavail * room.f_frsize >= left * STORE_PAGE_BYTES + STORE_COPY_ROOM)
 		return 0;
 	snprintf(copying->why, sizeof(copying->why),
-		 "there is not enough room for it in %s: %" PRIu64 " MiB are needed", store->dir,
+		 "there is not enough free space in %s: %" PRIu64 " MiB are needed", store->dir,
 		 (left * STORE_PAGE_BYTES + STORE_COPY_ROOM) / (1024 * 1024) + 1);
 	return -ENOSPC;
 }
@@ -195,8 +195,8 @@ static void copy_publish_result(struct copying *copying, int error)
 	close_all(copying);
 	if (error && !copying->why[0])
 		snprintf(copying->why, sizeof(copying->why), "%s",
-			 error == -EBADMSG ? "what was copied is damaged, so the store may be: "
-					     "look at the disk of this node"
+			 error == -EBADMSG ? "the copy is damaged, so the store may be damaged "
+					     "too: check this node's disk"
 					   : strerror(-error));
 	pthread_mutex_lock(&store->lock);
 	copying->state = error ? FAILED : DONE;

@@ -78,21 +78,21 @@ int store_ask(struct store *store, const char *sql, uint64_t *ret)
 
 void store_describe(struct store *store, int error, const char *found, char *ret_why, size_t size)
 {
-	const char *remedy = "look at the disk, then start clusterd again";
+	const char *remedy = "check the disk, then start clusterd again";
 	bool told = store->db && sqlite3_errcode(store->db) != SQLITE_OK;
 
 	if (error == -EBUSY)
-		remedy = "another process has it open: end that one";
+		remedy = "another process has it open: stop that process";
 	else if (error == -ENOSPC || error == -EDQUOT)
-		remedy = "the file system is full: make room";
+		remedy = "the file system is full: free up some space";
 	else if (error == -EBADMSG)
 		remedy = "it is damaged";
 	else if (error == -ENOMEM)
-		remedy = "there is no memory left: make room, then start clusterd again";
+		remedy = "out of memory: free up some memory, then start clusterd again";
 	else if (error == -EPROTO)
-		remedy = "it was written by a newer clusterd: install that version again";
+		remedy = "it was written by a newer clusterd: reinstall that version";
 	else if (error == -ENOTSUP)
-		remedy = "install the clusterd again that wrote it";
+		remedy = "reinstall the clusterd version that wrote it";
 	snprintf(ret_why, size, "The store %s/cluster.db cannot be used (%s): %s", store->dir,
 		 found ? found : told ? sqlite3_errmsg(store->db) : strerror(-error), remedy);
 }
@@ -227,7 +227,7 @@ static int prepare_file(struct store *store, const struct store_schema *schema, 
 	if (!error)
 		error = store_wal_check(store, &empty);
 	if (error == -EBADMSG)
-		snprintf(ret_found, size, "its header or its log is wrong");
+		snprintf(ret_found, size, "its header or write-ahead log is invalid");
 	store_freeze(store, !empty);
 	if (!error)
 		error = store_schema_bring(store, schema, ret_found, size);

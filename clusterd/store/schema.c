@@ -60,7 +60,7 @@ static int read_version(struct store *store, uint64_t *ret_version, bool *ret_em
 	if (!sqlite3_db_readonly(store->db, "main") &&
 	    (*ret_empty || (version > 0 && version <= 255 && mark == store_schema_mark(version))))
 		return 0;
-	snprintf(ret_found, size, "its header is wrong");
+	snprintf(ret_found, size, "its header is invalid");
 	return -EBADMSG;
 }
 
@@ -117,7 +117,7 @@ static int check_columns(struct store *store, const struct store_schema *schema,
 	if (!error)
 		error = digest_columns(store->db, &found);
 	if (!error && found != expected) {
-		snprintf(ret_found, size, "its tables are not those of schema %u", schema->version);
+		snprintf(ret_found, size, "its tables do not match schema %u", schema->version);
 		error = -EBADMSG;
 	}
 	return error;
@@ -158,7 +158,8 @@ static int schema_migrate_one(struct store *store, const struct store_schema *sc
 
 	if (!error || (result != SQLITE_ERROR && result != SQLITE_CONSTRAINT))
 		return error;
-	snprintf(ret_found, size, "it cannot be brought from schema %" PRIu64 " to %" PRIu64 ": %s",
+	snprintf(ret_found, size,
+		 "it cannot be upgraded from schema %" PRIu64 " to %" PRIu64 ": %s",
 		 version, version + 1, sqlite3_errmsg(store->db));
 	return -ENOTSUP;
 }
@@ -238,7 +239,8 @@ int store_schema_bring(struct store *store, const struct store_schema *schema, c
 	if (empty)
 		return error ? error : schema_create(store, schema);
 	if (version > schema->version) {
-		snprintf(ret_found, size, "its schema is %" PRIu64 ", this clusterd knows %u",
+		snprintf(ret_found, size,
+			 "it has schema %" PRIu64 ", but this clusterd supports only up to %u",
 			 version, schema->version);
 		return -EPROTO;
 	}

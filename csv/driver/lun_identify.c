@@ -124,7 +124,7 @@ static void lun_head_judge(const uint8_t *head, const char *cluster, uint64_t vo
 		snprintf(ret->name, sizeof(ret->name), "%s", header.name);
 	} else if (r == -EBADMSG || r == -EPROTONOSUPPORT)
 		snprintf(ret->what, sizeof(ret->what), "%s of a clustered volume",
-			 r == -EBADMSG ? "a damaged header" : "a header of a later version");
+			 r == -EBADMSG ? "a damaged header" : "a newer-format header");
 	else if (!known && is_empty(head, AREA_SIZE))
 		ret->owner = LUN_EMPTY;
 	else if (!known)

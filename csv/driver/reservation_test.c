@@ -31,10 +31,11 @@ static int explain_test(int error, const char *doing, const char *wwid, char *wh
 {
 	if (error < 0)
 		snprintf(why, VOLUME_WHY_SIZE, "%s %s: %s", doing, wwid,
-			 error == -EBADE       ? "the array has refused it"
-			 : error == -EEXIST    ? "somebody else has begun to use it"
-			 : error == -ENOSPC    ? "it is too small for a volume, or full"
-			 : error == -EREMOTEIO ? "the array says that it is done, and it is not so"
+			 error == -EBADE       ? "the array refused the command"
+			 : error == -EEXIST    ? "something else has started using the LUN"
+			 : error == -ENOSPC    ? "the LUN is too small for a volume, or full"
+			 : error == -EREMOTEIO ? "the array reported success, but the command had "
+						 "no effect"
 					       : strerror(-error));
 	return error;
 }
@@ -50,8 +51,8 @@ static int test_refuse_keys(const struct reservation_test *test, const uint64_t 
 		    (of_all_runs || (keys[i] & 0xFFFF) == (test->run & 0xFFFF)))
 			continue;
 		snprintf(why, VOLUME_WHY_SIZE,
-			 "somebody else has registered the key 0x%016" PRIx64 " on %s: it is left "
-			 "alone",
+			 "something else has registered the key 0x%016" PRIx64 " on %s, so the LUN "
+			 "was left untouched",
 			 keys[i], test->wwid);
 		return -EEXIST;
 	}
@@ -105,8 +106,8 @@ static int do_by_all(const struct test_context *context, by_path act, const char
 			return explain_test(r, doing, device->paths[i].name, context->why);
 		if (n++ && r != all) {
 			snprintf(context->why, VOLUME_WHY_SIZE,
-				 "%s %s: by one path the array lets this node do it, and by "
-				 "another one not (%s)",
+				 "%s %s: the array allows this on one of the node's paths, but "
+				 "refuses it on another (%s)",
 				 doing, device->wwid, device->paths[i].name);
 			return -EREMOTEIO;
 		}
@@ -149,14 +150,14 @@ static int do_tidy(const struct test_context *context)
 
 	if (r == 0 && context->keys_n)
 		r = pr_clear(scsi, context->key);
-	return explain_test(r, "taking away what an earlier test has left on",
+	return explain_test(r, "removing the keys of an earlier test from",
 			    context->device->wwid, context->why);
 }
 
 /* If a volume was made of the LUN meanwhile, this node has another key there, which stays. */
 static int do_join(const struct test_context *context)
 {
-	int r = do_by_all(context, join_path, "registering on"), now = 0;
+	int r = do_by_all(context, join_path, "registering a key on"), now = 0;
 	_cleanup_(freep) uint64_t *keys = mem_new_array(uint64_t, PR_KEYS_MAX);
 	size_t n = 0;
 
@@ -216,7 +217,7 @@ static int refuse_content(const struct reservation_test *test, struct lun *lun, 
 		return explain_test(r, "reading", test->wwid, why);
 	if (content.owner == LUN_EMPTY)
 		return 0;
-	snprintf(why, VOLUME_WHY_SIZE, "%s is not empty, and is left alone: there is %s on it",
+	snprintf(why, VOLUME_WHY_SIZE, "%s is not empty and was left untouched: it contains %s",
 		 test->wwid, content.what);
 	return -EEXIST;
 }
@@ -231,7 +232,8 @@ static int find_lun(const struct reservation_test *test, struct lun_device *ret,
 			*ret_path = ret->paths[i].name;
 	if (r == 0 && *ret_path)
 		return 0;
-	snprintf(why, VOLUME_WHY_SIZE, r == 0 ? "no path to %s works" : "there is no LUN %s here",
+	snprintf(why, VOLUME_WHY_SIZE, r == 0 ? "no path to %s works" : "this node does not see "
+		"the LUN %s",
 		 test->wwid);
 	return r < 0 ? r : -ENOENT;
 }
@@ -261,7 +263,8 @@ int reservation_test_do(const struct reservation_test *test, const char *what, b
 	if (r < 0 || steps[step].look == AT_NOTHING)
 		return r < 0 ? r : steps[step].act(&context);
 	if (*device.use) {
-		snprintf(why, VOLUME_WHY_SIZE, "%s is in use on this node, and is left alone: %s",
+		snprintf(why, VOLUME_WHY_SIZE,
+			 "%s is in use on this node and was left untouched: %s",
 			 test->wwid, device.use);
 		return -EBUSY;
 	}
@@ -272,7 +275,7 @@ int reservation_test_do(const struct reservation_test *test, const char *what, b
 	if (r == 0)
 		r = pr_read_keys(lun_scsi(lun), keys, PR_KEYS_MAX, &context.keys_n, NULL);
 	if (r < 0)
-		return explain_test(r, "looking at", test->wwid, why);
+		return explain_test(r, "inspecting", test->wwid, why);
 	context.lun = lun;
 	context.keys_n = context.keys_n < PR_KEYS_MAX ? context.keys_n : PR_KEYS_MAX;
 	r = test_refuse_keys(test, keys, context.keys_n, steps[step].look != AT_THIS_RUN, why);

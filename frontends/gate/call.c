@@ -93,7 +93,8 @@ int call_fail(struct call *call, const char *code, const char *format, ...)
 int call_fail_too_large(struct call *call)
 {
 	call->status = 413;
-	return call_fail(call, "bad-request", "a request has at most %d bytes", CLIENT_REQUEST_MAX);
+	return call_fail(call, "bad-request",
+			 "a request must not exceed %d bytes", CLIENT_REQUEST_MAX);
 }
 
 unsigned call_status_of(const char *code)

@@ -101,7 +101,7 @@ void gate_serve_put_setting(struct call *call)
 	json_t *answer;
 
 	if (!json_object_get(call->body, "value"))
-		call_fail(call, "bad-request", "the body needs 'value'");
+		call_fail(call, "bad-request", "the body must contain 'value'");
 	/* A plan still proves the quorum, without which the value may be an old one. */
 	call->plan |= same;
 	answer = call->error ? NULL : send_command(call);

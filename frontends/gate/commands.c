@@ -65,7 +65,8 @@ json_t *gate_command_options(const json_t *command)
 		json_array_append_new(options, json_pack("{ss ss}", "name", "no-wait", "help",
 							 "do not wait for the operation"));
 		json_array_append_new(options, json_pack("{ss ss ss}", "name", "timeout", "value",
-							 "TIME", "help", "wait at most so long"));
+							 "TIME", "help",
+							 "the maximum time to wait"));
 	}
 	return options;
 }
@@ -111,7 +112,7 @@ static void add_options(struct call *call, const json_t *command, json_t *line)
 		const json_t *value = json_object_get(given, name);
 
 		if (value && !add_option(line, option, value))
-			call_fail(call, "bad-request", "the option '%s' takes %s", name,
+			call_fail(call, "bad-request", "the option '%s' requires %s", name,
 				  *field_text(option, "value") ? "a text" : "true or false");
 		json_object_del(given, name);
 	}
@@ -133,7 +134,7 @@ json_t *gate_command_line(struct call *call, const json_t *command)
 	json_array_append_new(line, json_string("--"));
 	json_array_foreach(json_object_get(call->body, "args"), i, arg) {
 		if (!json_is_string(arg))
-			call_fail(call, "bad-request", "'args' is an array of texts");
+			call_fail(call, "bad-request", "'args' must be an array of strings");
 		json_array_append(line, arg);
 	}
 	return call->error ? NULL : steal_ptr(line);
@@ -165,8 +166,9 @@ void gate_serve_command(struct call *call)
 	size_t i;
 
 	if (call_header(call, "idempotency-key"))
-		call_fail(call, "bad-request", "a command may have several steps, and so takes no "
-			  "Idempotency-Key");
+		call_fail(call, "bad-request",
+			  "commands do not accept an Idempotency-Key, because they may have "
+			  "several steps");
 	json_array_foreach(commands, i, command) {
 		_cleanup_(freep) char *path = gate_command_path(command);
 

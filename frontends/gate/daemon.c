@@ -25,8 +25,9 @@ static int take_place(struct call *call, enum gate_place place)
 	if (place == GATE_STREAM && call->is_reader)
 		place = GATE_STREAM_READER;
 	if (!gate_place_take(place, wait_ms))
-		return call_fail(call, "limit", "this gate serves too many such requests: try "
-				 "later, or on another node");
+		return call_fail(call, "limit",
+				 "this gate is serving too many requests of this kind: try again "
+				 "later, or use another node");
 	call->place = place;
 	return 0;
 }
@@ -73,8 +74,9 @@ int gate_login(struct call *call)
 	if (scheme != strlen(BEARER) || strncasecmp(given, BEARER, scheme) != 0 || !given[skip] ||
 	    strlen(given) > KEY_MAX) {
 		ask_for_key(call);
-		return call_fail(call, "denied", "send the header 'Authorization: Bearer KEY'; "
-				 "clusterctl key add makes a key");
+		return call_fail(call, "denied",
+				 "send the header 'Authorization: Bearer KEY'; to create a key, "
+				 "run clusterctl key add");
 	}
 	call->login = json_pack("{ss ss}", "key", given + skip, "from", call->from);
 	/* Good keys still pass: they may share the address with a program whose key has ended. */
@@ -85,7 +87,8 @@ int gate_login(struct call *call)
 		return r;
 	if (is_barred) {
 		json_decref(steal_ptr(call->error));
-		return call_fail(call, "limit", "this key is wrong, like too many others from %s",
+		return call_fail(call, "limit",
+				 "this key is invalid, and too many invalid keys have come from %s",
 				 call->from);
 	}
 	ask_for_key(call);
@@ -100,7 +103,8 @@ int gate_send(struct call *call, json_t *request)
 
 	if (r == -E2BIG)
 		return call_fail_too_large(call);
-	return r < 0 ? call_fail(call, "no-daemon", "clusterd takes no request: %s", strerror(-r))
+	return r < 0 ? call_fail(call, "no-daemon",
+				 "the request could not be sent to clusterd: %s", strerror(-r))
 		     : 0;
 }
 
@@ -164,7 +168,8 @@ int gate_run(struct call *call, const char *word, const char *input, struct buf 
 	if (r < 0)
 		return call_fail(call, "not-ready", "%s cannot be run: %s", program, strerror(-r));
 	if (!result.exited || !result.output.len || result.output.len >= GATE_ANSWER_MAX)
-		return call_fail(call, "unknown-outcome", "clusterctl gave no whole answer: %s",
+		return call_fail(call, "unknown-outcome",
+				 "clusterctl returned an incomplete answer: %s",
 				 buf_str(&result.errors));
 	buf_append(ret_output, result.output.data, result.output.len);
 	return 0;

@@ -32,7 +32,7 @@ int gate_route_find(struct call *call)
 	const char *method = strcmp(call->method, "HEAD") == 0 ? "GET" : call->method;
 
 	if (!as_text)
-		return call_fail(call, "bad-request", "the path is not text in UTF-8");
+		return call_fail(call, "bad-request", "the path is not valid UTF-8");
 	for (const struct route *route = gate_routes; route->method; route++) {
 		_cleanup_(freep) char *name = NULL;
 
@@ -56,7 +56,7 @@ int gate_route_find(struct call *call)
 		return -EALREADY;
 	}
 	call->status = 405;
-	return call_fail(call, "bad-request", "this path takes %s", buf_str(&allowed));
+	return call_fail(call, "bad-request", "this path accepts only %s", buf_str(&allowed));
 }
 
 static const char *type_of_field(const struct route_field *fields, const char *name)
@@ -82,9 +82,10 @@ static int check_fields(struct call *call, const char *where, json_t *object,
 		const char *type = type_of_field(fields, name);
 
 		if (!*type)
-			return call_fail(call, "bad-request", "the %s takes no '%s'", where, name);
+			return call_fail(call, "bad-request",
+					 "the %s must not contain '%s'", where, name);
 		if (strcmp(type, types[json_typeof(value)]) != 0)
-			return call_fail(call, "bad-request", "'%s' must be of the type %s", name,
+			return call_fail(call, "bad-request", "'%s' must be of type %s", name,
 					 type);
 	}
 	return 0;
@@ -117,17 +118,18 @@ int gate_route_read(struct call *call)
 	call->plan = field_true(call->query, "plan");
 	call->wait_s = (uint64_t)field_number(call->query, "wait");
 	if (call->wait_s > GATE_WAIT_MAX_S)
-		return call_fail(call, "bad-request", "wait is at most %d", GATE_WAIT_MAX_S);
+		return call_fail(call, "bad-request", "wait must be at most %d", GATE_WAIT_MAX_S);
 	/* A condition that is ignored would let through the change that it is to prevent. */
 	if (call_header(call, "if-match") && route->serve != gate_serve_put_vm)
-		return call_fail(call, "bad-request", "only PUT of a VM takes If-Match");
+		return call_fail(call, "bad-request",
+				 "If-Match is supported only for a PUT of a VM");
 	call->body = call->input.len ? json_loadb(buf_str(&call->input), call->input.len,
 						  JSON_REJECT_DUPLICATES, NULL)
 				     : json_object();
 	if (route->takes_any_body)
 		return 0;
 	if (!json_is_object(call->body))
-		return call_fail(call, "bad-request", "the body is not one JSON object");
+		return call_fail(call, "bad-request", "the body must be a single JSON object");
 	return check_fields(call, "body", call->body, route->body);
 }
 

@@ -63,10 +63,10 @@ static enum MHD_Result take_value(void *context, enum MHD_ValueKind kind, const 
 	for (char *at = name; is_header && *at; at++)
 		*at = (char)tolower((unsigned char)*at);
 	if (!is_header && json_object_get(call->query, name))
-		call_fail(call, "bad-request", "the query has '%s' twice", name);
+		call_fail(call, "bad-request", "the query contains '%s' twice", name);
 	if (json_object_set_new(is_header ? call->headers : call->query, name,
 				json_stringn(value ?: "", len)) < 0)
-		call_fail(call, "bad-request", "headers and query must be text in UTF-8");
+		call_fail(call, "bad-request", "the headers and the query must be valid UTF-8");
 	return MHD_YES;
 }
 
@@ -82,7 +82,7 @@ static struct call *begin_call(struct MHD_Connection *connection)
 	/* The socket itself would also be readable for the client's next request. */
 	call->hangup = epoll_create1(EPOLL_CLOEXEC);
 	if (call->hangup < 0 || epoll_ctl(call->hangup, EPOLL_CTL_ADD, fd, &hangup) < 0)
-		call_fail(call, "not-ready", "the gate lacks resources: %s", strerror(errno));
+		call_fail(call, "not-ready", "the gate is out of resources: %s", strerror(errno));
 	return call;
 }
 

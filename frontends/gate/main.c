@@ -29,14 +29,12 @@
 enum { EXIT_USAGE = 2, KEEPALIVE_S = 60 };
 
 static const char usage[] =
-	"usage: clusterd-gate [OPTION...]\n"
-	"\n"
-	"Serves this node's clusterd by HTTPS, to holders of a key of clusterctl key add.\n"
-	"\n"
-	"  --tls DIR       where cert.pem and key.pem are (default: " GATE_CONF_DIR ")\n"
+	"usage: clusterd-gate [OPTION...]\n\n"
+	"Serves this node's clusterd over HTTPS. Clients need a key from clusterctl key add.\n\n"
+	"  --tls DIR       directory of cert.pem and key.pem (default: " GATE_CONF_DIR ")\n"
 	"  --port N        listen on this TCP port (default: " PORT ")\n"
 	"  --address IP    listen only on this address (default: all)\n"
-	"  --socket PATH   the control socket (default: as clusterd.conf says)\n";
+	"  --socket PATH   the control socket (default: from clusterd.conf)\n";
 
 struct options {
 	const char *tls, *port, *address, *socket;
@@ -73,9 +71,11 @@ static struct options read_options(int argc, char **argv)
 			errx(EXIT_USAGE, "see clusterd-gate --help");
 	}
 	if (optind < argc)
-		errx(EXIT_USAGE, "'%s' is no option: see clusterd-gate --help", argv[optind]);
+		errx(EXIT_USAGE,
+		     "'%s' is not a valid option: see clusterd-gate --help", argv[optind]);
 	if (text_parse_uint(options.port, 1, UINT16_MAX, &port) < 0)
-		errx(EXIT_USAGE, "a port is a number from 1 to 65535, not '%s'", options.port);
+		errx(EXIT_USAGE,
+		     "the port must be a number from 1 to 65535, not '%s'", options.port);
 	return options;
 }
 
@@ -85,7 +85,7 @@ static const char *read_pem(const char *folder, const char *name)
 	gnutls_datum_t content;
 
 	if (gnutls_load_file(path, &content) < 0)
-		err(1, "%s, which clusterd-gate(8) describes, cannot be read", path);
+		err(1, "cannot read %s (see clusterd-gate(8))", path);
 	return (const char *)content.data;
 }
 
@@ -101,14 +101,14 @@ static int listen_on(const char *address, const char *port)
 	int fd;
 
 	if (getaddrinfo(address ?: "::", port, &hints, &found) != 0)
-		errx(EXIT_USAGE, "--address takes an IP address");
+		errx(EXIT_USAGE, "--address requires an IP address");
 	fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0 && errno == EAFNOSUPPORT && !address) {
 		freeaddrinfo(found);
 		return listen_on("0.0.0.0", port);
 	}
 	if (fd < 0)
-		err(1, "no socket can be made");
+		err(1, "cannot create a socket");
 	set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
 	set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
 	/* A command runs as long as its client is there, so a dead client must be noticed. */
@@ -135,8 +135,8 @@ int main(int argc, char **argv)
 	static struct gate_http http;
 
 	if (geteuid() == 0)
-		errx(1, "it faces the network, and does not run as root: systemctl start "
-			"clusterd-gate");
+		errx(1, "refusing to run as root, because this service is exposed to the network: "
+		     "run systemctl start clusterd-gate");
 	/* Keys pass through its memory. */
 	prctl(PR_SET_DUMPABLE, 0);
 	unsetenv("CLUSTERD_LOGIN");
@@ -149,8 +149,8 @@ int main(int argc, char **argv)
 	http.key = read_pem(options.tls, "key.pem");
 	http.listener = listen_on(options.address, options.port);
 	if (gate_http_start(&http) < 0)
-		errx(1, "HTTPS cannot be served: cert.pem and key.pem must be in PEM, belong "
-			"together, and need no password");
+		errx(1, "cannot serve HTTPS: cert.pem and key.pem must be in PEM format, match "
+		     "each other, and have no password");
 	sd_notify(0, "READY=1");
 	for (;;) {
 		clock_sleep(1000);

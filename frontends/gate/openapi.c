@@ -81,7 +81,8 @@ static json_t *body_of_route(const struct route *route)
 
 static void add_route(json_t *paths, const struct route *route)
 {
-	json_t *answer = content("operator.md has the fields", route->type ?: JSON, json_object());
+	json_t *answer = content("operator.md describes the fields",
+				 route->type ?: JSON, json_object());
 	json_t *operation = add_operation(paths, route->method, route->path, route->summary,
 					  body_of_route(route), answer);
 	json_t *responses = json_object_get(operation, "responses");
@@ -101,7 +102,8 @@ static void add_route(json_t *paths, const struct route *route)
 	}
 	if (route->serve == gate_serve_put_vm) {
 		add_parameter(operation, "header", "If-Match", schema("string", NULL));
-		json_object_set_new(responses, "201", content("it was added", JSON, json_object()));
+		json_object_set_new(responses, "201", content("the VM was added",
+							      JSON, json_object()));
 		json_object_set_new(responses, "202", reference("Begun"));
 	}
 }
@@ -157,7 +159,7 @@ static void add_command(json_t *paths, const json_t *command)
 	_cleanup_(freep) char *path = mem_printf("/v1/commands/%s", words);
 	json_t *body = json_pack("{so so so}", "args", args_of_command(command), "options",
 				 options_of_command(command), "input",
-				 schema("string", "its standard input"));
+				 schema("string", "the command's standard input"));
 	json_t *operation = add_operation(paths, "POST", path, field_text(command, "brief"),
 					  closed_object(body), reference("Command"));
 
@@ -174,18 +176,21 @@ static json_t *response(const char *help, json_t *properties)
 static json_t *components(void)
 {
 	json_t *error = json_pack("{so so so so}", "code", schema("string", "the kind of failure"),
-				  "text", schema("string", "for people"), "message",
-				  schema("string", "the key of the text"), "args",
+				  "text", schema("string", "human-readable text"), "message",
+				  schema("string", "the key that identifies the message"), "args",
 				  schema("object", "the values in the text"));
 	json_t *begun = json_pack("{so}", "op", schema("integer", "the id of the operation"));
-	json_t *command = json_pack("{so s{ss} so}", "exit", schema("integer", "its exit status"),
+	json_t *command = json_pack("{so s{ss} so}", "exit", schema("integer",
+								    "the command's exit status"),
 				    "result", "description", "what --json prints", "said",
-				    schema("string", "for people"));
+				    schema("string", "human-readable text"));
 
 	return json_pack("{s{s{ss ss}} s{so so so}}", "securitySchemes", "key", "type", "http",
-			 "scheme", "bearer", "responses", "Error", response("it failed", error),
-			 "Begun", response("it goes on; Location names the operation", begun),
-			 "Command", response("the command has ended", command));
+			 "scheme", "bearer", "responses", "Error", response("the request failed",
+									    error),
+			 "Begun", response("the operation is still running; the Location header "
+					   "points to it", begun),
+			 "Command", response("the command has finished", command));
 }
 
 void gate_serve_openapi(struct call *call)

@@ -157,14 +157,15 @@ static int put_parts(struct put *put)
 	if (put_settings(put) < 0 || !(vm = gate_read_named(call, "vm", call->name)))
 		return -EINVAL;
 	if (!field_true(vm, "current"))
-		return call_fail(call, "no-quorum", "this node has no quorum: ask another one");
+		return call_fail(call, "no-quorum", "this node has no quorum: try another node");
 	return put_size(put, vm) ?: put_wanted(put, vm);
 }
 
 static int check_size(struct call *call, json_t *size)
 {
 	if (json_unpack_ex(size, NULL, JSON_VALIDATE_ONLY, "{s?i s?i !}", "memory_mib", "vcpus"))
-		return call_fail(call, "bad-request", "'size' has numbers: memory_mib, vcpus");
+		return call_fail(call, "bad-request",
+				 "'size' accepts only the integers memory_mib and vcpus");
 	return 0;
 }
 

@@ -54,7 +54,7 @@ void gate_serve_read(struct call *call)
 	} else if (text_parse_uint(call->name, 1, INT64_MAX, &id) == 0) {
 		call_write(call, gate_read_operation(call, (json_int_t)id));
 	} else {
-		call_fail(call, "no-such", "the id of an operation is a number");
+		call_fail(call, "no-such", "an operation id must be a number");
 	}
 }
 
@@ -105,6 +105,7 @@ void gate_serve_health(struct call *call)
 	if (is_healthy)
 		call_write(call, json_pack("{sb}", "ok", true));
 	else
-		call_fail(call, "not-ready", "this node cannot decide: ask another one");
+		call_fail(call, "not-ready",
+			  "this node is not ready or has no quorum: try another node");
 	pthread_mutex_unlock(&lock);
 }

@@ -104,7 +104,7 @@ void gate_serve_feed(struct call *call)
 	json_object_update(request, call->query);
 	if (last && strcmp(verb, "events") == 0) {
 		if (text_parse_uint(last, 0, ID_MAX, &after) < 0) {
-			call_fail(call, "bad-request", "Last-Event-ID is the id of an event");
+			call_fail(call, "bad-request", "Last-Event-ID must be an event id");
 			return;
 		}
 		json_object_set_new(request, "after", json_integer((json_int_t)after));
@@ -159,7 +159,7 @@ static void pass_whole(struct call *call)
 	gate_send(call, call->body);
 	while (!call->error && call->write_record)
 		if (call->output.len > GATE_ANSWER_MAX)
-			call_fail(call, "limit", "the answer is too large: ask for less");
+			call_fail(call, "limit", "the response is too large: request less data");
 		else if (!pass_record(call, GATE_DAEMON_MS))
 			gate_fail_unanswered(call, -ETIMEDOUT);
 }
@@ -173,10 +173,11 @@ void gate_serve_request(struct call *call)
 	if (!json_is_integer(id) || call->id > ID_MAX)
 		call->id = -1;
 	if (call->id < 0)
-		call_fail(call, "bad-request", "a request is a JSON object with 'do', and an 'id' "
-			  "from 0 to 2^53");
+		call_fail(call, "bad-request",
+			  "a request must be a JSON object with 'do', and an 'id' from 0 to 2^53");
 	else if (has_verb(request, local_verbs))
-		call_fail(call, "denied", "'%s' is not served by HTTPS", field_text(request, "do"));
+		call_fail(call, "denied",
+			  "'%s' is not available over HTTPS", field_text(request, "do"));
 	else if (has_verb(request, relay_verbs))
 		pass_to_relay(call);
 	else if (!is_endless(request))

@@ -178,7 +178,7 @@ static void write_family(struct exposition *out, const struct family *family, js
 
 static void write_up(struct exposition *out, bool up)
 {
-	exposition_family(out, "up", "1: the daemon answers");
+	exposition_family(out, "up", "1 if the daemon responds");
 	exposition_sample(out, NULL, up, AS_IS);
 }
 
@@ -193,18 +193,20 @@ static void write_own(struct exposition *out, const struct look *look, const jso
 
 	exposition_family(out, "build_info", "The version of the daemon");
 	exposition_sample(out, LABELS("node", look->node, "version", version), 1, AS_IS);
-	exposition_family(out, "cluster_info", "The cluster of this node");
+	exposition_family(out, "cluster_info", "The cluster that this node belongs to");
 	exposition_sample(out, LABELS("name", field_text(cluster, "name"), "uuid",
 				      field_text(cluster, "uuid")), 1, AS_IS);
-	exposition_family(out, "leader", "1: this node leads");
+	exposition_family(out, "leader", "1 if this node is the leader");
 	exposition_sample(out, NULL, look->leads, AS_IS);
-	exposition_family(out, "node_pressure_seconds_total", "Time in which a process waited");
+	exposition_family(out, "node_pressure_seconds_total",
+			  "Time that processes waited for the resource");
 	for (size_t i = 0; use && i < ARRAY_SIZE(waits); i++)
 		exposition_sample(out, LABELS("node", look->node, "resource", waits[i][0]),
 				  field_number(use, waits[i][1]), FROM_US);
-	exposition_histogram(out, "failover_seconds", "Until a VM of a lost node ran again",
+	exposition_histogram(out, "failover_seconds",
+			     "Time until a lost node's VM was running again",
 			     json_object_get(tally, "failover"));
-	exposition_histogram(out, "migration_pause_seconds", "Pause of a guest that moved",
+	exposition_histogram(out, "migration_pause_seconds", "Guest downtime during migration",
 			     json_object_get(tally, "pause"));
 }
 
@@ -230,7 +232,7 @@ static void write_states(struct exposition *out, const struct look *look)
 			n += field_is(record, "state", of_vms[i]);
 		exposition_sample(out, LABELS("state", of_vms[i]), n, AS_IS);
 	}
-	exposition_family(out, "problems", "Problems that clusterctl status names");
+	exposition_family(out, "problems", "Problems that clusterctl status reports");
 	exposition_sample(out, LABELS("severity", "warning"), look->warnings, AS_IS);
 	exposition_sample(out, LABELS("severity", "critical"), look->criticals, AS_IS);
 }
@@ -241,10 +243,11 @@ static void write_fencing(struct exposition *out, const json_t *fences, const js
 	const char *kind;
 	size_t i, j;
 
-	exposition_family(out, "incidents_open", "Incidents that are not over");
+	exposition_family(out, "incidents_open", "Open incidents");
 	json_object_foreach(json_object_get(tally, "incidents_open"), kind, value)
 		exposition_sample(out, LABELS("kind", kind), json_integer_value(value), AS_IS);
-	exposition_family(out, "fence_tested_timestamp_seconds", "Last test; 0: none, or failed");
+	exposition_family(out, "fence_tested_timestamp_seconds",
+			  "Time of the last test; 0 if untested or failed");
 	json_array_foreach(fences, i, fence)
 		json_array_foreach(json_object_get(fence, "node_names"), j, value) {
 			const json_t *target = json_array_get(json_object_get(fence, "targets"), j);

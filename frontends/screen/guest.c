@@ -29,7 +29,7 @@ static virConnectPtr connect_quietly(const char *uri)
 
 static json_t *libvirt_error(void)
 {
-	return stream_error("not-ready", "libvirt does not show its screen: %s",
+	return stream_error("not-ready", "libvirt cannot show the VM's screen: %s",
 			    virGetLastErrorMessage());
 }
 
@@ -45,8 +45,9 @@ json_t *screen_open(const char *uri, const char *uuid, int *ret_fd)
 		return libvirt_error();
 	which = domain_find_vnc(xml);
 	if (which < 0)
-		return stream_error("invalid", "it has no VNC screen: add <graphics type='vnc'/> "
-				    "to its definition, and start it anew");
+		return stream_error("invalid",
+				    "the VM has no VNC screen: add <graphics type='vnc'/> to its "
+				    "definition, then stop and start it");
 	fd = virDomainOpenGraphicsFD(domain, (unsigned)which, VIR_DOMAIN_OPEN_GRAPHICS_SKIPAUTH);
 	if (fd < 0)
 		return libvirt_error();
@@ -70,7 +71,8 @@ json_t *screen_picture(const char *uri, const char *uuid)
 	       (n = virStreamRecv(stream, (char *)buf_reserve(&image, PART), PART)) > 0)
 		image.len += (size_t)n;
 	if (n > 0)
-		return stream_error("limit", "the picture has more than %d MiB", PICTURE_MAX >> 20);
+		return stream_error("limit",
+				    "the screenshot is larger than %d MiB", PICTURE_MAX >> 20);
 	if (n < 0 || virStreamFinish(stream) < 0 ||
 	    gnutls_base64_encode2(&(gnutls_datum_t){ image.data, (unsigned)image.len }, &text) < 0)
 		return libvirt_error();

@@ -55,7 +55,7 @@ static const char *shake_hands(struct screen_line *line, int fd, const char *add
 		    address ? PKI "libvirt/clientcert.pem" : PKI "libvirt/servercert.pem",
 		    address ? PKI "libvirt/private/clientkey.pem"
 			    : PKI "libvirt/private/serverkey.pem", GNUTLS_X509_FMT_PEM) < 0)
-		return "this node lacks the certificates of libvirt, see clusterd(8)";
+		return "the libvirt certificates are missing on this node, see clusterd(8)";
 	r = gnutls_init(&line->session,
 			(address ? GNUTLS_CLIENT : GNUTLS_SERVER) | GNUTLS_NO_SIGNAL);
 	if (r == 0)

@@ -49,10 +49,11 @@ static json_t *open_asked(const struct conf *conf, struct screen_line *line, int
 	if (!nodes)
 		return stream_error("not-ready", "clusterd does not answer on the VM's node");
 	if (!is_from_node(line, nodes))
-		return stream_error("denied", "the certificate names no node of this cluster");
+		return stream_error("denied",
+				    "the certificate does not belong to a node of this cluster");
 	vm = ask_daemon(conf, json_pack("{s:s,s:s}", "do", "vm", "name", uuid));
 	if (!vm)
-		return stream_error("no-such", "that is no VM of this cluster");
+		return stream_error("no-such", "there is no such VM in this cluster");
 	return screen_open(conf->libvirt_uri, uuid, ret_fd);
 }
 

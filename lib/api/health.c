@@ -155,8 +155,8 @@ static void judge_quorum(struct health_check *health_check, const json_t *status
 	if (!json_is_object(json_object_get(status, "cluster")))
 		health_found(
 		    health_check, STATUS_CRITICAL, "cluster",
-		    "this node has not learnt of a cluster yet: start clusterd on the nodes that "
-		    "are of one, or begin one with clusterd --init");
+		    "this node has not found a cluster yet: start clusterd on the nodes of an "
+		    "existing cluster, or create one with clusterd --init");
 	else if (*field_text(standing, "outside"))
 		health_found(health_check, STATUS_CRITICAL, "cluster", "%s",
 			     field_text(standing, "outside"));
@@ -251,9 +251,10 @@ static void judge_forced(struct health_check *health_check, const json_t *status
 		buf_printf(&names, "%s%s", i ? ", " : "", json_string_value(name));
 	health_found(
 		health_check, STATUS_WARNING, "cluster",
-		"forced anew on %s at %s by %s%s, from entry %" JSON_INTEGER_FORMAT
-		" on: what others did since is not known; not heard of so far: %s (bring them back "
-		"without their old cluster.db, or clusterctl node remove)",
+		"a new cluster was forced on %s at %s by %s%s, at log entry "
+		"%" JSON_INTEGER_FORMAT ": later changes on other nodes are unknown; nodes still "
+		"missing: %s (bring them back without their old cluster.db, or run clusterctl node "
+		"remove)",
 		field_text(forced, "node"), show_time(time, field_number(forced, "time_ms")),
 		field_text(forced, "who"), field_true(forced, "restore") ? ", from a backup" : "",
 		field_number(forced, "last"), buf_str(&names));
@@ -284,8 +285,8 @@ static void judge_node(struct health_check *health_check, const json_t *node)
 	else if (field_number(node, "self_fences") > 1)
 		health_found(
 			health_check, STATUS_WARNING, name,
-			"node %s has ended its VMs itself again and again, and does so no more "
-			"(clusterctl node resume)",
+			"node %s has repeatedly killed its own VMs, so its self-fencing is "
+			"suspended (run clusterctl node resume)",
 			name);
 }
 
@@ -375,8 +376,8 @@ static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 	const char *state = *field_text(vm, "state") ? field_text(vm, "state") : "unknown";
 	_cleanup_(freep) char *why = show_vm_detail(vm, "NAME");
 	_cleanup_(freep) char *own_why = show_vm_detail(vm, field_text(vm, "name"));
-	_cleanup_(freep) char *one = mem_printf("should run and is %s", state);
-	_cleanup_(freep) char *many = mem_printf("should run and are %s", state);
+	_cleanup_(freep) char *one = mem_printf("should be running but is %s", state);
+	_cleanup_(freep) char *many = mem_printf("should be running but are %s", state);
 
 	if (state_is_one_of(state, alive) && !restore_has_failed(vm))
 		return true;
@@ -417,8 +418,8 @@ static void judge_unwanted_vm(struct health_check *health_check, const json_t *v
 			      const char *wanted)
 {
 	const char *state = field_text(vm, "state");
-	_cleanup_(freep) char *one = mem_printf("should be %s and is %s", wanted, state);
-	_cleanup_(freep) char *many = mem_printf("should be %s and are %s", wanted, state);
+	_cleanup_(freep) char *one = mem_printf("should be %s but is %s", wanted, state);
+	_cleanup_(freep) char *many = mem_printf("should be %s but are %s", wanted, state);
 
 	about(health_check, "vms-unwanted", "");
 	found_vm(health_check, STATUS_WARNING, vm, one, many, field_text(vm, "why"));
@@ -432,8 +433,8 @@ static void judge_halt(struct health_check *health_check, const json_t *status)
 	if (json_is_object(halt))
 		health_found(
 			health_check, STATUS_WARNING, "cluster",
-			"all VMs are stopped, by %s since %s; clusterctl cluster start runs them, "
-			"and so does a reboot of the nodes",
+			"all VMs were stopped by %s at %s; they start again when you run "
+			"clusterctl cluster start or reboot the nodes",
 			field_text(halt, "who"), show_time(time, field_number(halt, "since_ms")));
 }
 
@@ -446,7 +447,8 @@ static void judge_disarm(struct health_check *health_check, const json_t *status
 	health_check->is_expected = true;
 	if (json_is_object(disarm))
 		health_found(health_check, STATUS_WARNING, "cluster",
-			     "disarmed by %s%s%s: nobody is fenced for %s more (clusterctl arm)",
+			     "disarmed by %s%s%s: no node will be fenced for another %s (to resume "
+			     "fencing, run clusterctl arm)",
 			     field_text(disarm, "who"), *reason ? ", for " : "", reason,
 			     text_format_ms(left, (uint64_t)field_number(disarm, "left_ms") / 1000 *
 							  1000));
@@ -459,7 +461,7 @@ static void judge_ring(struct health_check *health_check, const json_t *status)
 
 	if (*field_text(ring, "why"))
 		health_found(health_check, STATUS_WARNING, "cluster",
-			     "not all nodes work with the last corosync.conf: %s",
+			     "not all nodes use the latest corosync.conf: %s",
 			     field_text(ring, "why"));
 }
 
@@ -467,9 +469,11 @@ static void judge_unsure_vm(struct health_check *health_check, const json_t *vm)
 {
 	about(health_check, "vms-down", "");
 	if (field_is(vm, "wanted", "running"))
-		found_vm_alone(health_check, STATUS_CRITICAL, vm, "should run and is unknown",
-			       "should run and are unknown",
-			       "clusterctl vm list says what is known last", field_text(vm, "why"));
+		found_vm_alone(health_check, STATUS_CRITICAL, vm,
+			       "should be running, but its state is unknown",
+			       "should be running, but their state is unknown",
+			       "clusterctl vm list shows the last known state",
+			       field_text(vm, "why"));
 }
 
 /* The detail has the advice, unless it has something more pressing to say. */
@@ -481,9 +485,10 @@ static void judge_freeze(struct health_check *health_check, const json_t *vm)
 	if (!is_owed && !field_is(vm, "freeze", "frozen"))
 		return;
 	about(health_check, "vms-frozen", "");
-	found_vm_alone(health_check, STATUS_WARNING, vm, is_owed ? "waits for a thaw" : "is frozen",
-		       is_owed ? "wait for a thaw of their file systems" : "are frozen",
-		       "clusterctl vm list says more",
+	found_vm_alone(health_check, STATUS_WARNING, vm, is_owed ? "is waiting to be thawed"
+	      : "is frozen",
+		       is_owed ? "are waiting for their file systems to be thawed" : "are frozen",
+		       "see clusterctl vm list for details",
 		       strcmp(message, is_owed ? "vm.thaw-owed" : "vm.frozen") == 0
 			       ? field_text(vm, "detail")
 			       : "its guest may be unable to write to its file systems");
@@ -496,8 +501,8 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 
 	about(health_check, "vms-unrestored", "");
 	if (strcmp(field_message(vm, "detail"), "cluster-backup.vm-waits") == 0)
-		found_vm(health_check, STATUS_WARNING, vm, "waits for its disks",
-			 "wait for their disks", "clusterctl vm backup restore --all");
+		found_vm(health_check, STATUS_WARNING, vm, "is waiting for its disks",
+			 "are waiting for their disks", "clusterctl vm backup restore --all");
 	if (field_true(vm, "unmanaged"))
 		return;
 	if (*field_text(vm, "last_known")) {
@@ -520,8 +525,8 @@ static void judge_vm(struct health_check *health_check, const json_t *vm)
 	about(health_check, "vms-hung", "");
 	if (field_is(json_object_get(vm, "trouble"), "state", "hung") &&
 	    field_is(vm, "state", "running"))
-		found_vm(health_check, STATUS_WARNING, vm, "has a guest that hangs",
-			 "have guests that hang", "");
+		found_vm(health_check, STATUS_WARNING, vm, "has a hung guest",
+			 "have hung guests", "");
 	judge_freeze(health_check, vm);
 	about(health_check, "vms-changed", "");
 	if (*field_text(vm, "changed_outside"))
@@ -574,7 +579,7 @@ static void judge_volume_access(struct health_check *health_check, const json_t 
 	json_array_foreach(missing, i, node)
 		if (json_is_string(node) && !name_is_listed(told, json_string_value(node)))
 			health_found(health_check, STATUS_WARNING, name,
-				     "volume %s is not there on %s", name, json_string_value(node));
+				     "volume %s is missing on %s", name, json_string_value(node));
 	json_decref(told);
 }
 
@@ -591,14 +596,14 @@ static void judge_volume(struct health_check *health_check, const json_t *volume
 	about(health_check, "volume", name);
 	if (field_is(volume, "state", "failed"))
 		health_found(health_check, STATUS_CRITICAL, name,
-			     "volume %s is reached by no node that is up%s%s", name,
+			     "volume %s is not reachable from any node that is up%s%s", name,
 			     *reason ? ": " : "", reason);
 	else
 		judge_volume_access(health_check, volume);
 	about(health_check, "volume-full", name);
 	if (full >= FULL_PERCENT)
 		health_found(health_check, STATUS_WARNING, name,
-			     "volume %s is %" JSON_INTEGER_FORMAT " %% full or more", name, full);
+			     "volume %s is at least %" JSON_INTEGER_FORMAT " %% full", name, full);
 }
 
 /* ---- the result ---- */
@@ -727,7 +732,7 @@ static char *first_line(const struct health *health, size_t nodes, size_t vms)
 	size_t n = json_array_size(health->causes);
 
 	if (n == 0)
-		return mem_printf("OK: %zu node%s up, %zu VM%s as wanted", nodes,
+		return mem_printf("OK: %zu node%s up, %zu VM%s in the wanted state", nodes,
 				  nodes == 1 ? "" : "s", vms, vms == 1 ? "" : "s");
 	if (n == 1)
 		return mem_printf("%s: %s", heads[health->level],

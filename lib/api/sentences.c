@@ -24,17 +24,18 @@ char *show_vm_retry(const json_t *vm, const char *name)
 	/* The last try is kept for a node that has not failed, and there may never be one. */
 	if (in_ms <= 0 && field_number(vm, "tries") && field_is(vm, "state", "stopped") &&
 	    !field_is(vm, "wanted", "stopped") && field_is(vm, "detail_message", "place.none"))
-		return mem_printf("its next try waits for a node (clusterctl events says why it "
-				  "failed; clusterctl vm start %s tries all nodes again)", name);
+		return mem_printf("the next attempt is waiting for a node (clusterctl events shows "
+				  "why the VM failed; clusterctl vm start %s tries all nodes "
+				  "again)", name);
 	if (!json_is_object(retry))
 		return NULL;
 	if (in_ms <= 0)
-		return mem_printf("try %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT
-				  " is next",
+		return mem_printf("attempt %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT " is "
+				  "next",
 				  try, of);
 	/* Whole seconds, since it is an estimate. */
-	return mem_printf("tries again in %s (try %" JSON_INTEGER_FORMAT
-			  " of %" JSON_INTEGER_FORMAT ")",
+	return mem_printf("retrying in %s (attempt %" JSON_INTEGER_FORMAT " of "
+			  "%" JSON_INTEGER_FORMAT ")",
 			  text_format_ms(text, (uint64_t)(in_ms + 999) / 1000 * 1000), try, of);
 }
 
@@ -64,12 +65,12 @@ static const char *known_detail(const json_t *vm)
 /* A VM that is to run resumes by itself, and its detail names the disk. */
 static char *stopped_by_disk(const json_t *vm, const char *reason, const char *name)
 {
-	const char *what = strcmp(reason, "nospace") == 0 ? "there is no room left for a disk"
-							  : "an I/O error of a disk";
+	const char *what = strcmp(reason, "nospace") == 0 ? "there is no free space left for a disk"
+							  : "a disk had an I/O error";
 
 	if (field_is(vm, "wanted", "running"))
 		return mem_strdup(*field_text(vm, "detail") ? field_text(vm, "detail") : what);
-	return mem_printf("%s; when that is mended: clusterctl vm resume %s", what, name);
+	return mem_printf("%s; fix that, then run clusterctl vm resume %s", what, name);
 }
 
 static bool is_reason_of_move(const char *reason)
@@ -91,8 +92,8 @@ char *show_vm_paused(const json_t *vm, const char *name)
 	if (field_is(vm, "wanted", "paused") && is_reason_of_move(reason))
 		return mem_strdup("");
 	if (strcmp(reason, "user") == 0)
-		return mem_printf("from outside, by virsh or another tool; clusterctl vm "
-				  "resume %s", name);
+		return mem_printf("from outside the cluster, by virsh or another tool; run "
+				  "clusterctl vm resume %s", name);
 	if (strcmp(reason, "ioerror") == 0 || strcmp(reason, "nospace") == 0)
 		return stopped_by_disk(vm, reason, name);
 	if (strcmp(reason, "asleep") == 0)
@@ -105,10 +106,10 @@ char *show_vm_paused(const json_t *vm, const char *name)
 		return mem_printf("its QEMU does not respond; check its storage, or power it off: "
 				  "clusterctl vm stop %s --force", name);
 	if (strcmp(reason, "api-error") == 0)
-		return mem_strdup("libvirt paused it for a migration or a snapshot, and could not "
-				  "let it go on; the cluster tries again");
+		return mem_strdup("libvirt paused it for a migration or a snapshot and could not "
+				  "resume it; the cluster will try again");
 	if (strcmp(reason, "unknown") == 0)
-		return mem_printf("libvirt does not say why; clusterctl vm resume %s", name);
+		return mem_printf("libvirt reports no reason; run clusterctl vm resume %s", name);
 	return mem_strdup(reason);
 }
 
@@ -119,7 +120,7 @@ static char *pending_detail(const json_t *vm)
 
 	if (!field_true(vm, "pending_restart"))
 		return mem_strdup("");
-	return mem_printf("an edit waits for the next start%s%s", *what ? ": " : "", what);
+	return mem_printf("an edit takes effect at the next start%s%s", *what ? ": " : "", what);
 }
 
 char *show_vm_given_up(const json_t *vm, const char *name)
@@ -129,13 +130,13 @@ char *show_vm_given_up(const json_t *vm, const char *name)
 
 	if (!field_is(vm, "state", "failed"))
 		return NULL;
-	buf_append_str(&out, "given up");
+	buf_append_str(&out, "gave up");
 	if (tries)
 		buf_printf(&out, " after %" JSON_INTEGER_FORMAT " failed tr%s", tries,
 			   tries == 1 ? "y" : "ies");
-	buf_printf(&out, "; clusterctl vm start %s to try again", name);
+	buf_printf(&out, "; run clusterctl vm start %s to try again", name);
 	if (*field_text(vm, "image"))
-		buf_append_str(&out, ", with --cold to do without its saved memory");
+		buf_append_str(&out, ", with --cold to discard its saved memory");
 	return buf_steal_str(&out);
 }
 
@@ -174,9 +175,9 @@ const char *show_vm_misplaced(const json_t *vm)
 	if (!owner || !field_is(vm, "state", "running"))
 		return NULL;
 	if (json_array_size(possible) && !id_is_listed(possible, owner))
-		return "none of its owners";
+		return "not one of its allowed owners";
 	if (json_array_size(preferred) && !id_is_listed(preferred, owner))
-		return "none of the nodes it prefers";
+		return "not one of its preferred nodes";
 	return NULL;
 }
 

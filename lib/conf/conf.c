@@ -66,7 +66,7 @@ static void conf_set_text(char **to, const char *value)
 static const char *take_path(char **to, const char *value)
 {
 	if (value[0] != '/' || strlen(value) > CONF_PATH_MAX)
-		return "give an absolute path of at most 90 characters";
+		return "specify an absolute path of at most 90 characters";
 	conf_set_text(to, value);
 	return NULL;
 }
@@ -84,7 +84,7 @@ static const char *take_run_dir(struct conf *conf, const char *value)
 static const char *take_agent_dir(struct conf *conf, const char *value)
 {
 	if (value[0] != '/')
-		return "give an absolute path";
+		return "specify an absolute path";
 	conf_set_text(&conf->agent_dir, value);
 	return NULL;
 }
@@ -92,7 +92,7 @@ static const char *take_agent_dir(struct conf *conf, const char *value)
 static const char *take_secret_key(struct conf *conf, const char *value)
 {
 	if (value[0] != '/')
-		return "give an absolute path";
+		return "specify an absolute path";
 	conf_set_text(&conf->secret_key, value);
 	return NULL;
 }
@@ -100,7 +100,7 @@ static const char *take_secret_key(struct conf *conf, const char *value)
 static const char *take_libvirt_uri(struct conf *conf, const char *value)
 {
 	if (!strstr(value, "://"))
-		return "give a libvirt address like qemu:///system";
+		return "specify a libvirt URI such as qemu:///system";
 	conf_set_text(&conf->libvirt_uri, value);
 	return NULL;
 }
@@ -110,7 +110,8 @@ static const char *take_memory(struct conf *conf, const char *value)
 	_cleanup_(freep) char *mib = input_in_units("MiB", value);
 
 	if (text_parse_uint(mib ? mib : value, 0, UINT64_C(1) << 30, &conf->memory_mib) < 0)
-		return "give a number of MiB, a size like 64G, or 0 for what the node has";
+		return "specify a number of MiB, a size such as 64G, or 0 for the node's actual "
+		       "memory";
 	return NULL;
 }
 
@@ -137,13 +138,13 @@ static const char *take_log_level(struct conf *conf, const char *value)
 			conf->log_level = levels[i].level;
 			return NULL;
 		}
-	return "give error, warning, notice, info or debug";
+	return "specify error, warning, notice, info or debug";
 }
 
 static const char *take_read_access(struct conf *conf, const char *value)
 {
 	if (strcasecmp(value, "all") != 0 && strcasecmp(value, "group") != 0)
-		return "give all, or group for members of the group clusterd";
+		return "specify all, or group for members of the group clusterd";
 	conf->read_all = strcasecmp(value, "all") == 0;
 	return NULL;
 }
@@ -190,7 +191,7 @@ static void complain_about_key(struct reading *reading, const char *name)
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		names[i] = keys[i].name;
 	known = text_join(names, ARRAY_SIZE(keys), ", ");
-	conf_complain(reading, "there is no key '%s': remove the line or use one of %s", name,
+	conf_complain(reading, "unknown key '%s': remove the line or use one of %s", name,
 		      known);
 }
 
@@ -209,21 +210,21 @@ static int take_key(struct reading *reading, size_t key, const char *value)
 
 	if (reading->given[key]) {
 		conf_complain(reading,
-			      "%s was given in line %d already: remove one of the two lines",
+			      "%s is already set in line %d: remove one of the two lines",
 			      keys[key].name, reading->given[key]);
 		return 0;
 	}
 	reading->given[key] = reading->line;
 	if (has_comment(value)) {
 		conf_complain(reading,
-			      "%s = %s is not possible: a comment may not follow a value, give "
-			      "it a line of its own",
+			      "%s = %s is not valid: a comment must not follow a value; put it on "
+			      "its own line",
 			      keys[key].name, value);
 		return 0;
 	}
 	remedy = keys[key].take(reading->conf, value);
 	if (remedy)
-		conf_complain(reading, "%s = %s is not possible: %s", keys[key].name, value,
+		conf_complain(reading, "%s = %s is not valid: %s", keys[key].name, value,
 			      remedy);
 	return !remedy;
 }
@@ -233,7 +234,7 @@ static int conf_take_entry(void *user, const char *section, const char *name, co
 	struct reading *reading = user;
 
 	if (strcmp(section, "clusterd") != 0) {
-		conf_complain(reading, "'%s' stands in no section: write [clusterd] above it",
+		conf_complain(reading, "'%s' is outside any section: add [clusterd] above it",
 			      name);
 		return 0;
 	}
@@ -256,11 +257,12 @@ static void check_section(struct reading *reading, const char *line)
 		line++;
 	end = *line == '[' ? strchr(line, ']') : NULL;
 	if (end && (end - line != 9 || memcmp(line, "[clusterd", 9) != 0))
-		conf_complain(reading, "there is no section %.*s: the only one is [clusterd]",
+		conf_complain(reading, "unknown section %.*s: the only section is [clusterd]",
 			      (int)(end + 1 - line), line);
 	/* inih would drop the rest of the line. */
 	if (end && !strchr("#;", end[1 + strspn(end + 1, " \t\r\n")]))
-		conf_complain(reading, "text follows [clusterd]: put each key on its own line");
+		conf_complain(reading,
+			      "unexpected text after [clusterd]: put each key on its own line");
 }
 
 /* inih does not tell lines to its callers, so they are counted where it reads them. */
@@ -276,14 +278,14 @@ static char *conf_read_line(char *line, int size, void *user)
 	reading->line++;
 	len = strlen(line);
 	if (memchr(line + len + 1, '\0', (size_t)size - len - 1)) {
-		conf_complain(reading, "the line has a NUL byte, so the file is damaged or in "
-			      "UTF-16: write it again in UTF-8");
+		conf_complain(reading, "the line contains a NUL byte, so the file is damaged or in "
+			      "UTF-16: save it as UTF-8");
 		return NULL;
 	}
 	/* A comment would hide all that follows it, and the defaults would hold. */
 	if (line[strcspn(line, "\r") + strspn(line + strcspn(line, "\r"), "\r\n")]) {
-		conf_complain(reading, "a line ends with CR alone: save the file with the line "
-			      "ends of Linux or Windows");
+		conf_complain(reading, "a line ends with CR alone: save the file with Linux or "
+			      "Windows line endings");
 		return NULL;
 	}
 	if (len > CONF_LINE_MAX || (len > 0 && line[len - 1] != '\n' && !feof(reading->file))) {
@@ -319,7 +321,8 @@ int conf_read(struct conf *conf, const char *path, char *ret_why, size_t size)
 		return -EIO;
 	if (result != 0) {
 		reading.line = result;
-		conf_complain(&reading, "not understood: write [clusterd], then lines key = value");
+		conf_complain(&reading,
+			      "syntax error: expected [clusterd], followed by key = value lines");
 		return -EINVAL;
 	}
 	return 0;

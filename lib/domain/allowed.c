@@ -349,7 +349,7 @@ static const char *use_own_firmware(xmlNode *loader)
 	dom_drop_attr(loader, "type");
 	dom_drop_attr(loader, "readonly");
 	dom_set_text(loader, "");
-	return "it gets the UEFI firmware of each node";
+	return "the VM uses each node's own UEFI firmware";
 }
 
 /* ---------------------------------------------------------------- the list */

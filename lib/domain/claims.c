@@ -78,7 +78,8 @@ static void add_server(const struct claimant *who, const xmlNode *source, const 
 	for (const xmlNode *at = dom_child(source, "host"); at; at = dom_next(at, "host"))
 		add_claim(who, CLAIM_SERVER, dom_attr(at, "name"), place);
 	if (strcmp(format, "raw") != 0)
-		add_claim(who, CLAIM_TRUST, "open each file that the image's header names", place);
+		add_claim(who, CLAIM_TRUST,
+			  "open any file that the image's header refers to", place);
 	if (dom_attr_is(source, "tls", "yes"))
 		add_claim(who, CLAIM_TRUST, "log in with its own TLS certificate", place);
 	if (dom_child(source, "initiator"))

@@ -91,8 +91,8 @@ static void tell_shared_path(const xmlNode *device, struct buf *said)
 	if (dom_attr_is(device, "type", "file") || dom_attr_is(device, "type", "unix"))
 		path = dom_of(device, "source", "path") ? dom_of(device, "source", "path") : path;
 	if (path)
-		buf_printf(said, "its <%s> uses %s, as its source does: clusterctl vm edit changes "
-			   "that\n", (const char *)device->name, path);
+		buf_printf(said, "its <%s> uses %s, as the source VM does: change that with "
+			   "clusterctl vm edit\n", (const char *)device->name, path);
 }
 
 void domain_clone_renew_genid(struct hardware *hardware, const char *uuid)
@@ -116,8 +116,9 @@ void domain_clone_renew(struct hardware *hardware, const struct clone_identity *
 		else if (dom_is(at, "serial") || dom_is(at, "parallel") || dom_is(at, "channel"))
 			tell_shared_path(at, said);
 		else if (dom_is(at, "tpm") && !identity->keeps_tpm)
-			buf_append_str(said, "its TPM is a new one: have the recovery key of what "
-					     "the source has sealed\n");
+			buf_append_str(said,
+				       "it gets a new TPM: keep the recovery key ready for "
+				       "anything that the source VM's TPM protects\n");
 	}
 }
 

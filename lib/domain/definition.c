@@ -70,7 +70,8 @@ static int check_single(struct reading *reading)
 		const xmlNode *first = dom_child(reading->root, names[i]);
 
 		if (first && dom_next(first, names[i]))
-			return refuse(reading, "the definition has two <%s>: one is wanted",
+			return refuse(reading,
+				      "the definition has two <%s> elements: only one is allowed",
 				      names[i]);
 	}
 	return 0;
@@ -83,11 +84,11 @@ static int check_name(struct reading *reading)
 	const char *name = dom_text(dom_child(reading->root, "name"));
 
 	if (!*name)
-		return refuse(reading, "the definition has no <name>: give the domain one");
+		return refuse(reading, "the definition has no <name>: add one");
 	if (!text_valid_name(name, WIRE_NAME_MAX))
 		return refuse(reading,
-			      "the name \"%.80s\" is not good here: use 1 to %d letters, digits, "
-			      "'.', '_' and '-', a letter or digit first",
+			      "\"%.80s\" is not a valid VM name: use 1 to %d letters, digits, '.', "
+			      "'_' and '-', starting with a letter or digit",
 			      name, WIRE_NAME_MAX);
 	reading->domain->name = mem_strdup(name);
 	return 0;
@@ -135,9 +136,9 @@ static int check_uuid(struct reading *reading)
 	if (!text)
 		return refuse(reading,
 			      "the definition has no <uuid>: take it from `virsh dumpxml`, or "
-			      "make one with uuidgen");
+			      "create one with uuidgen");
 	if (parse_uuid(text, reading->domain->uuid) < 0)
-		return refuse(reading, "the uuid \"%.60s\" is not one: 32 hex digits are wanted",
+		return refuse(reading, "\"%.60s\" is not a valid UUID: it must have 32 hex digits",
 			      text);
 	if (!element)
 		element = dom_add_after(dom_child(reading->root, "name"), "uuid");
@@ -154,11 +155,12 @@ static int check_type(struct reading *reading)
 
 	if (!type || (strcmp(type, "kvm") != 0 && strcmp(type, "qemu") != 0))
 		return refuse(reading,
-			      "the domain's type is \"%.40s\": only kvm and qemu are run here",
+			      "the domain type is \"%.40s\": only kvm and qemu are supported",
 			      type ? type : "");
 	if (!*os)
-		return refuse(reading, "the domain has no <os><type>: <os><type>hvm</type></os> "
-			      "makes it a full machine, as is run here");
+		return refuse(reading, "the domain has no <os><type>: add "
+			      "<os><type>hvm</type></os>, because only fully virtualised guests "
+			      "are supported");
 	if (strcmp(os, "hvm") != 0)
 		return refuse(reading,
 			      "<os><type> is \"%.40s\": only hvm, a full machine, is run here", os);
@@ -201,7 +203,8 @@ static int add_memory(struct reading *reading)
 	}
 	if (r < 0 || mib == 0)
 		return refuse(reading, "the definition has no <memory>, and its NUMA cells and "
-			      "memory modules do not add up to any: say how much it gets");
+			      "memory modules do not add up to a valid size: specify the memory "
+			      "size");
 	snprintf(number, sizeof(number), "%" PRIu64, mib);
 	dom_set_text(memory, number);
 	dom_set_attr(memory, "unit", "MiB");
@@ -215,7 +218,7 @@ static int check_memory(struct reading *reading)
 	int r = hardware_read_memory_mib(element, &mib);
 
 	if (r == -ENOENT)
-		return refuse(reading, "the definition has no <memory>: say how much it gets");
+		return refuse(reading, "the definition has no <memory>: specify the memory size");
 	if (r < 0)
 		return refuse(reading,
 			      "<memory> is \"%.40s %.20s\": a whole number above 0 and a unit "
@@ -224,9 +227,8 @@ static int check_memory(struct reading *reading)
 			      dom_attr(element, "unit") ? dom_attr(element, "unit") : "");
 	if (limit && mib > limit)
 		return refuse(reading,
-			      "it wants %" PRIu64
-			      " MiB of memory, and no node has more than %" PRIu64
-			      " MiB for guests: give it less",
+			      "the VM needs %" PRIu64 " MiB of memory, but no node has more than "
+			      "%" PRIu64 " MiB for guests: reduce its memory",
 			      mib, limit);
 	return 0;
 }
@@ -241,8 +243,8 @@ static int check_vcpus(struct reading *reading)
 			      dom_text(dom_child(reading->root, "vcpu")));
 	if (limit && vcpus > limit)
 		return refuse(reading,
-			      "it wants %" PRIu32 " vCPUs, and no node has more than %" PRIu32
-			      " CPUs: give it fewer",
+			      "the VM needs %" PRIu32 " vCPUs, but no node has more than "
+			      "%" PRIu32 " CPUs: give it fewer vCPUs",
 			      vcpus, limit);
 	return 0;
 }
@@ -258,9 +260,9 @@ static int check_pages(struct reading *reading)
 
 	if (hardware_read_page_mib(reading->root, &mib) < 0)
 		return refuse(reading,
-			      "its memory is to be in huge pages (<hugepages>) of several sizes, "
-			      "or of one that is not counted here: 2 MiB or 1 GiB is wanted, for "
-			      "all of it");
+			      "the VM uses huge pages (<hugepages>) of several sizes, or of an "
+			      "unsupported size: use either 2 MiB or 1 GiB pages for all of its "
+			      "memory");
 	if (pages && !dom_child(pages, "page")) {
 		xmlNode *page = dom_add_first(pages, "page");
 
@@ -278,8 +280,9 @@ static int check_foreign(struct reading *reading)
 
 		if (at->ns && (strcmp(name, "commandline") == 0 || strcmp(name, "override") == 0))
 			return refuse(reading,
-				      "it gives QEMU options of its own (<%s:%s>), and what these "
-				      "need on a node is not known: remove them",
+				      "the definition has custom QEMU options (<%s:%s>), and the "
+				      "cluster cannot know what they require of a node: remove "
+				      "them",
 				      at->ns->prefix ? (const char *)at->ns->prefix : "qemu", name);
 	}
 	return 0;
@@ -302,7 +305,8 @@ static int check_numbers(struct reading *reading)
 		     at = dom_next(at, kinds[i].element))
 			n++;
 		if (n > max)
-			return refuse(reading, "it has %zu %s, more than the %zu that a VM may "
+			return refuse(reading,
+				      "the definition has %zu %s, more than the %zu that a VM may "
 				      "have: remove some", n, kinds[i].name, max);
 	}
 	return 0;
@@ -319,12 +323,12 @@ static int check_host_devices(struct reading *reading)
 			continue;
 		if (dom_is(at, "hostdev") && dom_attr_is(at, "type", "usb"))
 			return refuse(reading,
-				      "it names a USB device of the host by its address, which is "
-				      "another one wherever it is plugged in: name it by <vendor> "
-				      "and <product>");
+				      "the definition identifies a host USB device by its address, "
+				      "which changes when it is plugged in elsewhere: identify it "
+				      "by <vendor> and <product>");
 		return refuse(reading,
-				      "it uses %s, which would not survive a move to another node: "
-				      "remove it",
+				      "the VM uses %s, which would not survive a move to another "
+				      "node: remove it",
 				      buf_str(&what));
 	}
 	return 0;
@@ -337,7 +341,7 @@ static int check_disk(struct reading *reading, const xmlNode *disk)
 	const char *type = dom_attr(disk, "type");
 
 	if (!target || !*target)
-		return refuse(reading, "a disk has no <target dev='...'>: give it one, like vda");
+		return refuse(reading, "a disk has no <target dev='...'>: add one, such as vda");
 	for (const xmlNode *other = dom_next(disk, "disk"); other; other = dom_next(other, "disk"))
 		if (dom_attr_is(dom_child(other, "target"), "dev", target))
 			return refuse(reading, "two disks have the target %.40s: give each its own",
@@ -345,8 +349,8 @@ static int check_disk(struct reading *reading, const xmlNode *disk)
 	hardware_read_disk_source(dom_child(disk, "source"), type ? type : "file", &source);
 	if (source.len == 0 && !dom_attr_is(disk, "device", "cdrom") &&
 	    !dom_attr_is(disk, "device", "floppy"))
-		return refuse(reading, "disk %.40s has no <source> that is understood: say what it "
-				       "consists of", target);
+		return refuse(reading, "disk %.40s has no supported <source>: specify where its "
+			      "data is stored", target);
 	return 0;
 }
 
@@ -434,11 +438,11 @@ static int check_vlans(struct reading *reading)
 static const char *normalize_local(const char *state)
 {
 	if (strncmp(state, "NVRAM", 5) == 0)
-		return "put that on a volume (clusterctl vm import --copy-disks does)";
+		return "put it on a volume (clusterctl vm import --copy-disks does that)";
 	if (strncmp(state, "TPM", 3) == 0)
-		return "remove the <tpm> (from feature level 2 on the cluster carries an "
-		       "unencrypted 2.0 beside a disk that is a file on a volume)";
-	return "put that on a volume";
+		return "remove the <tpm> (feature level 2 and later support an unencrypted TPM 2.0 "
+		       "if the VM has a disk file on a volume)";
+	return "put it on a volume";
 }
 
 static int check_essence(struct reading *reading)
@@ -449,7 +453,7 @@ static int check_essence(struct reading *reading)
 	reading->domain->essence = essence;
 	if (reading->rules->refuse_local_state && essence->n_local_state > 0)
 		return refuse(reading,
-			      "it keeps state on one node (%.200s), which would be missing on "
+			      "the VM keeps state on one node (%.200s), which would be missing on "
 			      "another: %s, or bind the VM to its node with ha=no",
 			      essence->local_state[0], normalize_local(essence->local_state[0]));
 	if (wire_check(&essence->base, &field) < 0) {
@@ -473,10 +477,10 @@ static int check_size(struct reading *reading)
 	if (canonical->len + 2 * essence > RECORD_MAX)
 		return refuse(reading,
 			      "the definition has too many devices: its record would take %zu "
-			      "bytes of %d",
+			      "bytes, and the limit is %d",
 			      canonical->len + 2 * essence, RECORD_MAX);
 	if (!wire_text_ok(buf_str(canonical), canonical->len, true))
-		return refuse(reading, "the definition holds control characters: remove them");
+		return refuse(reading, "the definition contains control characters: remove them");
 	return 0;
 }
 

@@ -58,10 +58,10 @@ static int check_errors(const xmlNode *disk, const char *name, struct buf *why)
 		return 0;
 	buf_reset(why);
 	buf_printf(why,
-		   "disk %.40s lies on a volume and has %s='%.20s': its guest would be told of "
-		   "errors while the storage is away or full, and its file system would not "
-		   "survive that; write 'stop', with which it stands still and goes on by itself, "
-		   "or leave it out",
+		   "disk %.40s is on a volume and has %s='%.20s': the guest would get I/O errors "
+		   "while the storage is unavailable or full, which would damage its file system; "
+		   "omit the attribute, or use 'stop', which pauses the guest and resumes it "
+		   "automatically",
 		   dom_of(disk, "target", "dev"), name, policy);
 	return -EINVAL;
 }

@@ -145,17 +145,18 @@ static int set_max(struct hardware *hardware, uint64_t mib, char *ret_why, size_
 
 	if (limit && mib > limit)
 		return edit_refuse(ret_why, why_size,
-				   "its definition allows at most %" PRIu64 " MiB "
-				   "(<maxMemory>): raise that first (clusterctl vm edit)", limit);
+				   "the VM's definition allows at most %" PRIu64 " MiB "
+				   "(<maxMemory>): raise that limit first (clusterctl vm edit)",
+				   limit);
 	if (cells > 1 || mib <= added)
 		return edit_refuse(
 			ret_why, why_size,
 			cells > 1
-				? "its memory is shared out among several NUMA cells: change these "
-				  "in its definition (clusterctl vm edit)"
-				: "so much of its memory is in modules that were added (<memory> "
-				  "in <devices>): take some of these out first (clusterctl vm "
-				  "edit)");
+				? "the VM's memory is divided among several NUMA cells: change the "
+				  "cells in its definition (clusterctl vm edit)"
+				: "too much of the VM's memory is in added memory modules "
+				  "(<memory> in <devices>): remove some of them first (clusterctl "
+				  "vm edit)");
 	set_mib(dom_child(hardware->root, "memory"), mib);
 	if (cell) {
 		edit_set_number(cell, "memory", (mib - added) * 1024);
@@ -234,9 +235,9 @@ static int set_topology(struct hardware *hardware, uint32_t vcpus, char *ret_why
 	}
 	if (vcpus % product)
 		return edit_refuse(ret_why, why_size,
-				   "its definition puts its vCPUs into sockets or threads "
-				   "(<topology>), %" PRIu64 " at a time: take a multiple of that, "
-				   "or change it (clusterctl vm edit)", product);
+				   "the VM's sockets and threads (<topology>) require a multiple "
+				   "of %" PRIu64 " vCPUs: choose such a number, or change the "
+				   "topology (clusterctl vm edit)", product);
 	if (topology)
 		edit_set_number(topology, "cores", vcpus / product);
 	return 0;
@@ -278,12 +279,13 @@ int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now,
 	hardware_read_vcpus(hardware->root, &before);
 	if (max != before && cells > 1)
 		return edit_refuse(ret_why, why_size,
-				   "its vCPUs are shared out among several NUMA "
-				   "cells: change these in its definition (clusterctl vm edit)");
+				   "the VM's vCPUs are divided among several NUMA cells: change "
+				   "the cells in its definition (clusterctl vm edit)");
 	if (needs_iommu && !is_q35(hardware))
 		return edit_refuse(ret_why, why_size,
-				   "its machine type takes at most %d vCPUs: give it fewer, or "
-				   "change that to q35 (clusterctl vm edit)", HARDWARE_PLAIN_VCPUS);
+				   "the VM's machine type supports at most %d vCPUs: use fewer, or "
+				   "change the machine type to q35 (clusterctl vm edit)",
+				   HARDWARE_PLAIN_VCPUS);
 	if (max != before && set_topology(hardware, max, ret_why, why_size) < 0)
 		return -EINVAL;
 	if (max != before && cell && dom_attr(cell, "cpus")) {

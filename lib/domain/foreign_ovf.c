@@ -166,12 +166,13 @@ static int ovf_add_disk(const xmlNode *root, const xmlNode *item, struct foreign
 	file = disk ? attr_of(disk, "fileRef") : id;
 	reference = element_with_attr(root, "File", "id", file);
 	if (!reference && disk && !*file) {
-		foreign_vm_say(ret, "an empty disk of it (%s) is left out", id);
+		foreign_vm_say(ret, "an empty disk (%s) is left out", id);
 		return 0;
 	}
 	/* Such a file holds only what differs from its parent, and need not say so itself. */
 	if (element_with_attr(root, "Disk", "diskId", attr_of(disk, "parentRef"))) {
-		buf_printf(why, "its disk %s has snapshots: delete them there, and export it again",
+		buf_printf(why, "its disk %s has snapshots: delete them on the source host, and "
+			   "export the VM again",
 			   id);
 		return -EINVAL;
 	}
@@ -312,7 +313,7 @@ static int add_item(const xmlNode *system, const xmlNode *item, struct foreign_v
 		return add_nic(system, item, ret, why);
 	case PASSTHROUGH:
 		mark_used(item, &used_whole);
-		foreign_vm_say(ret, "a PCI device of that host is left out");
+		foreign_vm_say(ret, "a PCI device of the source host is left out");
 		return 0;
 	default:
 		return 0;
@@ -460,12 +461,12 @@ static int read_envelope(const xmlNode *root, struct foreign_vm *ret, struct buf
 	const xmlNode *system = next_of(root, root, element);
 
 	if (!element_is(root, "Envelope") || !system) {
-		buf_append_str(why, "it is no OVF description of a guest");
+		buf_append_str(why, "it is not an OVF description of a VM");
 		return -EINVAL;
 	}
 	if (next_of(root, system, element)) {
-		buf_append_str(why, "it describes several guests: import the disks of each, one "
-				    "after the other, with --name NAME");
+		buf_append_str(why, "it describes several VMs: import the disks of each VM "
+			       "separately, with --name NAME");
 		return -EINVAL;
 	}
 	return read_system(root, system, ret, why);

@@ -75,7 +75,8 @@ static int proxmox_read_disk(const struct key_value *lines, const char *name,
 		return 0;
 	if (strcmp(media, "cdrom") == 0) {
 		foreign_vm_say(ret, "its drive %s with %s is left out%s", name, file,
-			       strstr(file, "cloudinit") ? ": what it has set up stays" : "");
+			       strstr(file, "cloudinit") ? ": what cloud-init has already "
+							   "configured is kept" : "");
 		return 0;
 	}
 	if (strncmp(name, "scsi", 4) == 0 && strcmp(proxmox_disk_bus(lines, name), "scsi") != 0)
@@ -98,7 +99,9 @@ static char *boot_disk(const struct key_value *lines, struct foreign_vm *ret)
 		if (strncmp(name, "net", 3) != 0 && strcmp(media, "cdrom") != 0)
 			return steal_ptr(name);
 		if (strncmp(name, "net", 3) == 0)
-			foreign_vm_say(ret, "it does not try to boot from its card %s first", name);
+			foreign_vm_say(ret,
+				       "it will not try to boot from its network card %s first",
+				       name);
 		at += n;
 	}
 	return mem_strdup(key_value_get(lines, "bootdisk"));
@@ -159,7 +162,8 @@ static int read_nic(const struct key_value *lines, const char *value, struct for
 	if (r == 0 && *tag)
 		ret->nics[ret->nics_n - 1].vlan = steal_ptr(tag);
 	if (r == 0 && *trunks)
-		foreign_vm_say(ret, "its card on %s gets all VLANs of its bridge, not %s alone",
+		foreign_vm_say(ret,
+			       "its network card on %s gets all VLANs of the bridge, not only %s",
 			       bridge, trunks);
 	return r;
 }
@@ -186,12 +190,12 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 	static const struct {
 		const char *key, *what;
 	} parts[] = {
-		{ "hostpci0", "a PCI device of that host (hostpci0)" },
-		{ "usb0", "a USB device of that host (usb0)" },
-		{ "args", "QEMU options of its own (args)" },
+		{ "hostpci0", "a PCI device of the source host (hostpci0)" },
+		{ "usb0", "a USB device of the source host (usb0)" },
+		{ "args", "its list of custom QEMU options (args)" },
 		{ "hookscript", "its hook script" },
-		{ "affinity", "what binds it to certain processors of that host" },
-		{ "virtiofs0", "a directory shared with that host (virtiofs0)" },
+		{ "affinity", "its CPU pinning" },
+		{ "virtiofs0", "a directory shared with the source host (virtiofs0)" },
 		{ "parent", "the list of its snapshots" },
 	};
 
@@ -200,8 +204,8 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 			foreign_vm_say(ret, "%s is left out", parts[i].what);
 	if (*key_value_get(lines, "tpmstate0"))
 		foreign_vm_say(ret,
-			       "its TPM is left out, and what that held: have the recovery key "
-			       "of its disk encryption at hand, if it has one");
+			       "its TPM and the TPM's contents are left out: if the guest uses "
+			       "disk encryption, have the recovery key ready");
 	if (*key_value_get(lines, "efidisk0"))
 		foreign_vm_tell_variables(ret);
 	if (strstr(key_value_get(lines, "efidisk0"), "pre-enrolled-keys=1"))

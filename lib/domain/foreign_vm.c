@@ -105,21 +105,20 @@ void foreign_vm_set_uuid(struct foreign_vm *described, const char *text)
 
 int foreign_vm_is_suspended(struct buf *why)
 {
-	buf_append_str(why, "it is suspended: let it go on there and shut it down, or what it has "
-			    "not written yet is lost");
+	buf_append_str(why, "the VM is suspended: resume it on the source host and shut it down, "
+		       "or its unwritten data will be lost");
 	return -EINVAL;
 }
 
 int foreign_vm_is_not_x86(const char *processor, struct buf *why)
 {
-	buf_printf(why, "it is a machine with a processor %s: only x86_64 is imported", processor);
+	buf_printf(why, "the VM's CPU architecture is %s: only x86_64 can be imported", processor);
 	return -EINVAL;
 }
 
 void foreign_vm_tell_variables(struct foreign_vm *described)
 {
 	foreign_vm_say(described,
-		       "the variables of its UEFI firmware stay on that host: if it does "
-		       "not find its system, choose the boot loader once in the "
-		       "firmware's menu");
+		       "its UEFI variables are not imported: if it does not find its operating "
+		       "system, select the boot loader once in the firmware menu");
 }

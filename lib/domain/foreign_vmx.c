@@ -72,7 +72,7 @@ static int vmx_read_disk(const struct key_value *lines, const char *name, struct
 		return 0;
 	}
 	if (!text_has_suffix(file, ".vmdk")) {
-		foreign_vm_say(ret, "%s (%s) is left out: it is no disk in a file", name,
+		foreign_vm_say(ret, "%s (%s) is left out: it is not a file-backed disk", name,
 			       *file ? file : type);
 		return 0;
 	}
@@ -141,10 +141,10 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 	static const struct {
 		const char *key, *what;
 	} parts[] = {
-		{ "pciPassthru0.present", "a PCI device of that host" },
+		{ "pciPassthru0.present", "a PCI device of the source host" },
 		{ "serial0.present", "its serial port" },
 		{ "parallel0.present", "its parallel port" },
-		{ "sharedFolder0.present", "its folders shared with that host" },
+		{ "sharedFolder0.present", "its Shared Folders configuration" },
 		{ "sound.present", "its sound card" },
 	};
 
@@ -153,11 +153,11 @@ static void tell_rest(const struct key_value *lines, struct foreign_vm *ret)
 			foreign_vm_say(ret, "%s is left out", parts[i].what);
 	if (key_value_is_on(key_value_get(lines, "vtpm.present")))
 		foreign_vm_say(ret,
-			       "its TPM is left out, and what that held: have the recovery key "
-			       "of its disk encryption at hand, if it has one");
+			       "its TPM and the TPM's contents are left out: if the guest uses "
+			       "disk encryption, have the recovery key ready");
 	if (strcasecmp(key_value_get(lines, "cleanShutdown"), "false") == 0)
-		foreign_vm_say(ret, "it ran when this was written: copy its disks only when it is "
-				    "shut down");
+		foreign_vm_say(ret, "the VM was running when this file was written: copy its disks "
+			       "only when it is shut down");
 	if (key_value_is_on(key_value_get(lines, "uefi.secureBoot.enabled")))
 		foreign_vm_say(ret, "secure boot is off");
 	if (ret->uefi)
@@ -197,7 +197,8 @@ int foreign_vm_vmx(const char *text, struct foreign_vm *ret, struct buf *why)
 	if (strncasecmp(key_value_get(&lines, "guestOS"), "arm-", 4) == 0)
 		return foreign_vm_is_not_x86("aarch64", why);
 	if (*key_value_get(&lines, "encryption.keySafe")) {
-		buf_append_str(why, "it is encrypted: remove the encryption there first");
+		buf_append_str(why, "the VM is encrypted: remove the encryption on the source host "
+			       "first");
 		return -EINVAL;
 	}
 	described.name = vmx_unescape(key_value_get(&lines, "displayName"));

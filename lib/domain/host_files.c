@@ -26,8 +26,8 @@ static void leave_tables(xmlNode *domain, const struct import_target *home, stru
 		next = dom_next(table, "table");
 		if (file_is_on_volume(home, dom_text(table)))
 			continue;
-		buf_printf(said, "its ACPI table %s, a file of that host, is left out: if Windows "
-				 "has its licence from there, put that on a volume\n",
+		buf_printf(said, "its ACPI table %s, a file on the source host, is left out: if it "
+			   "holds the Windows licence, put the file on a volume\n",
 			   dom_text(table));
 		dom_drop(table);
 	}
@@ -47,7 +47,7 @@ static void leave_bios(xmlNode *domain, const struct import_target *home, struct
 
 	if (!*path || dom_attr_is(loader, "type", "pflash") || file_is_on_volume(home, path))
 		return;
-	buf_printf(said, "its %s %s is left out: it gets that of each node\n",
+	buf_printf(said, "its %s %s is left out: each node provides its own\n",
 		   is_uefi(path) ? "UEFI firmware" : "BIOS", path);
 	if (!is_uefi(path)) {
 		dom_drop(loader);
@@ -88,7 +88,8 @@ static void leave_sockets(xmlNode *domain, const struct import_target *home, str
 			path = dom_attr(at, "socket");
 		if (!path)
 			continue;
-		buf_printf(said, "the socket %s of its screen is where libvirt on a node puts it\n",
+		buf_printf(said, "its display socket %s is replaced by libvirt's default path on "
+			   "each node\n",
 			   path);
 		if (!listen)
 			dom_set_attr(dom_add_first(at, "listen"), "type", "socket");
@@ -103,8 +104,8 @@ static void leave_leases(xmlNode *domain, const struct import_target *home, stru
 	xmlNode *devices = dom_child(domain, "devices"), *lease = dom_child(devices, "lease");
 
 	if (lease)
-		buf_append_str(said, "its leases (<lease>) are left out: the cluster sees to it "
-				     "that it runs only once\n");
+		buf_append_str(said, "its leases (<lease>) are left out: the cluster ensures that "
+			       "the VM runs on only one node\n");
 	for (; lease; lease = dom_child(devices, "lease"))
 		dom_drop(lease);
 }

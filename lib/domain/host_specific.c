@@ -77,13 +77,11 @@ static void leave_watchdog(struct leaving *leaving)
 		if (!dom_attr_is(at, "model", "itco"))
 			continue;
 		if (action && strcmp(action, "reset") != 0)
-			say(leaving, "the watchdog of its machine type (itco) resets it, as is "
-				     "usual, "
-				     "instead of %s", action);
+			say(leaving, "its built-in watchdog (itco) uses the default action, reset, "
+			    "instead of %s", action);
 		else
-			say(leaving, "the watchdog of its machine type (itco) is not mentioned: it "
-				     "is "
-				     "there in any case");
+			say(leaving, "the entry for its built-in watchdog (itco) is left out: the "
+			    "machine type always includes it");
 		dom_drop(at);
 	}
 }
@@ -108,8 +106,8 @@ static void leave_filters(struct leaving *leaving)
 		const char *filter = or_nothing(dom_of(at, "filterref", "filter"));
 
 		if (dom_child(at, "filterref") && !is_common_filter(filter)) {
-			say(leaving, "the network filter %s of its card is left out: it is one of "
-				     "that host", filter);
+			say(leaving, "the network filter %s of its network card is left out: it is "
+			    "defined on the source host", filter);
 			host_drop_children(at, "filterref");
 		}
 		if (host_drop_children(at, "script"))
@@ -127,8 +125,8 @@ static void leave_listening(struct leaving *leaving)
 
 		if (!network)
 			continue;
-		say(leaving, "its screen no longer listens on the network %s of that host, but "
-			     "where libvirt on a node does by itself", network);
+		say(leaving, "its display listens on libvirt's default address instead of the "
+		    "source host's network %s", network);
 		host_drop_children(at, "listen");
 		dom_drop_attr(at, "listen");
 	}
@@ -181,8 +179,8 @@ static void stop_listening_everywhere(struct leaving *leaving, xmlNode *graphics
 		address = or_nothing(dom_attr(graphics, "listen"));
 	if (strcmp(address, "0.0.0.0") != 0 && strcmp(address, "::") != 0)
 		return;
-	say(leaving, "its screen therefore no longer listens on all addresses, but where libvirt "
-		     "on a node does by itself");
+	say(leaving,
+	    "its display therefore listens on libvirt's default address instead of all addresses");
 	host_drop_children(graphics, "listen");
 	dom_drop_attr(graphics, "listen");
 }
@@ -195,14 +193,15 @@ static void leave_protection(struct leaving *leaving)
 		bool ticket = drop_ticket(at);
 
 		if (tls)
-			say(leaving, "its SPICE screen no longer demands TLS, which was set up on "
-				     "that host");
+			say(leaving, "its SPICE display no longer requires TLS, which was set up "
+			    "on the source host");
 		if (ticket)
-			say(leaving, "the expired password of its screen is left out: it would let "
-				     "nobody in");
+			say(leaving, "its expired display password is left out: nobody could "
+			    "connect with it");
 		else if (dom_attr(at, "passwdValidTo"))
-			say(leaving, "the password of its screen lets nobody in after %s "
-				     "(passwdValidTo)", dom_attr(at, "passwdValidTo"));
+			say(leaving,
+			    "its display password expires at %s (passwdValidTo)",
+			    dom_attr(at, "passwdValidTo"));
 		if (tls || ticket)
 			stop_listening_everywhere(leaving, at);
 	}
@@ -230,13 +229,14 @@ static void leave_desktop(struct leaving *leaving)
 			drew = true;
 			dom_drop(at);
 		} else if (dom_attr_is(at, "type", "sdl") || dom_attr_is(at, "type", "desktop")) {
-			say(leaving, "its screen was a window on that host, and is one of VNC");
+			say(leaving,
+			    "its display was a window on the source host, and now uses VNC");
 			make_vnc(at);
 		}
 	}
 	if (!drew)
 		return;
-	say(leaving, "its screen does without the graphics card of that host");
+	say(leaving, "its display no longer uses the source host's graphics card");
 	for (xmlNode *at = dom_child(leaving->devices, "video"); at; at = dom_next(at, "video"))
 		host_drop_children(dom_child(at, "model"), "acceleration");
 }
@@ -249,7 +249,9 @@ static void leave_sound(struct leaving *leaving)
 
 		if (!type || strcmp(type, "none") == 0 || strcmp(type, "spice") == 0)
 			continue;
-		say(leaving, "its sound goes nowhere, instead of to the %s of that host", type);
+		say(leaving,
+		    "its audio output is discarded instead of going to %s on the source host",
+		    type);
 		while (at->children)
 			dom_drop(at->children);
 		while (at->properties)
@@ -271,8 +273,8 @@ static void leave_directories(struct leaving *leaving)
 		if (domain_path_on_volume(directory, leaving->home->volumes,
 					  leaving->home->volumes_n, NULL))
 			continue;
-		say(leaving, "the directory %s that it shares with that host is left out: the "
-			     "guest must not wait for it when it boots",
+		say(leaving, "the directory %s that it shares with the source host is left out: "
+		    "make sure that the guest does not wait for it at boot",
 		    *directory ? directory : target);
 		dom_drop(at);
 	}
@@ -316,7 +318,8 @@ static void leave_new_sound(struct leaving *leaving)
 		next = dom_next(at, "sound");
 		if (!model || is_among(model, known, ARRAY_SIZE(known)))
 			continue;
-		say(leaving, "its sound card (%s) is left out: not every libvirt knows it", model);
+		say(leaving,
+		    "its sound card (%s) is left out: not all libvirt versions support it", model);
 		dom_drop(at);
 	}
 }
@@ -333,7 +336,8 @@ static void leave_new_hyperv(struct leaving *leaving)
 		next = dom_element_next(at);
 		if (is_among((const char *)at->name, known, ARRAY_SIZE(known)))
 			continue;
-		say(leaving, "the Hyper-V feature %s is left out: not every libvirt knows it",
+		say(leaving,
+		    "the Hyper-V feature %s is left out: not all libvirt versions support it",
 		    (const char *)at->name);
 		dom_drop(at);
 	}
@@ -348,7 +352,7 @@ static void leave_placement(struct leaving *leaving)
 	if (!dom_attr_is(vcpu, "placement", "auto"))
 		return;
 	dom_drop_attr(vcpu, "placement");
-	say(leaving, "numad, which placed it on that host, is not asked");
+	say(leaving, "automatic NUMA placement by numad is no longer used");
 }
 
 static void leave_tuning(struct leaving *leaving)
@@ -360,7 +364,8 @@ static void leave_tuning(struct leaving *leaving)
 	any |= host_drop_children(cpu, "cachetune");
 	any |= host_drop_children(cpu, "memorytune");
 	if (any)
-		say(leaving, "limits that name disks or caches of that host are left out");
+		say(leaving,
+		    "limits that refer to disks or caches of the source host are left out");
 	if (io && !io->children)
 		dom_drop(io);
 	if (cpu && !cpu->children)
@@ -373,7 +378,7 @@ static void leave_pages(struct leaving *leaving)
 
 	if (leaving->home->huge_pages || !host_drop_children(backing, "hugepages"))
 		return;
-	say(leaving, "its memory is not in huge pages: no node has any");
+	say(leaving, "its memory no longer uses huge pages: no node has any");
 	if (!backing->children)
 		dom_drop(backing);
 }
@@ -384,7 +389,7 @@ static void leave_clock(struct leaving *leaving)
 	     at = dom_next(at, "timer")) {
 		if (!dom_attr_is(at, "name", "tsc") || !dom_attr(at, "frequency"))
 			continue;
-		say(leaving, "the frequency of that host's time stamp counter is left out");
+		say(leaving, "the source host's TSC frequency is left out");
 		dom_drop_attr(at, "frequency");
 	}
 }
@@ -394,7 +399,7 @@ static void tell_encryption(struct leaving *leaving)
 {
 	if (dom_child(leaving->domain, "launchSecurity"))
 		say(leaving, "its memory is encrypted (<launchSecurity>): it starts only on nodes "
-			     "whose processor does that");
+		    "whose CPU supports that");
 }
 
 static void tell_secrets_in(struct leaving *leaving, const xmlNode *disk, const xmlNode *holder)
@@ -404,8 +409,8 @@ static void tell_secrets_in(struct leaving *leaving, const xmlNode *disk, const 
 	for (size_t i = 0; i < ARRAY_SIZE(uses); i++)
 		for (const xmlNode *secret = dom_child(dom_child(holder, uses[i]), "secret");
 		     secret; secret = dom_next(secret, "secret"))
-			say(leaving, "its disk %s needs the secret %s: each node's libvirt has to "
-				     "know it (virsh secret-define)",
+			say(leaving, "its disk %s needs the secret %s: define it in libvirt on "
+			    "every node (virsh secret-define)",
 			    or_nothing(dom_of(disk, "target", "dev")),
 			    dom_attr(secret, "uuid") ? dom_attr(secret, "uuid")
 						     : or_nothing(dom_attr(secret, "usage")));

@@ -114,8 +114,9 @@ void hyperv_let_migrate(xmlNode *domain, struct buf *said)
 		doc = doc ?: usual_parts(true);
 		dom_copy_after(hyperv, dom_child(xmlDocGetRootElement(doc), "hyperv"));
 		dom_drop(hyperv);
-		buf_append_str(said, "it gets the usual Hyper-V features in place of all that a "
-				     "node has (mode='passthrough'), which forbids a migration\n");
+		buf_append_str(said, "it gets the usual Hyper-V features instead of all that a "
+			       "node offers (mode='passthrough'), because that mode prevents "
+			       "migration\n");
 	}
 	while (is_reenlightened(domain)) {
 		dom_drop(dom_child(hyperv, "reenlightenment"));
@@ -148,8 +149,8 @@ const char *hyperv_migration_obstacle(const char *xml)
 {
 	switch (hyperv_find_obstacle(xml)) {
 	case HYPERV_PASSTHROUGH:
-		return "QEMU neither migrates nor saves a guest with <hyperv mode='passthrough'>: "
-		       "name the features one by one";
+		return "QEMU cannot migrate or save a guest with <hyperv mode='passthrough'>: list "
+		       "the features individually";
 	case HYPERV_REENLIGHTENED:
 		return "a migration fails once the guest uses the Hyper-V feature reenlightenment: "
 		       "remove that, or give <timer name='tsc'> a frequency";

@@ -296,8 +296,8 @@ static void adapt_run(struct import_context *import_context)
 	canonical_clean(import_context->root);
 	if (ran)
 		say(import_context,
-		    "it was written down while it ran: the numbers of that run are left "
-		    "out (id, aliases, ptys, taps)");
+		    "the definition was dumped from a running VM: its runtime values are left out "
+		    "(id, aliases, ptys, taps)");
 }
 
 static void adapt_labels(struct import_context *import_context)
@@ -308,7 +308,7 @@ static void adapt_labels(struct import_context *import_context)
 	     disk = dom_next(disk, "disk"))
 		any |= import_drop_children(dom_child(disk, "source"), "seclabel");
 	if (any)
-		say(import_context, "security labels are left out: each node gives its own");
+		say(import_context, "security labels are left out: each node assigns its own");
 }
 
 static void adapt_emulator(struct import_context *import_context)
@@ -335,7 +335,7 @@ static void adapt_arch(struct import_context *import_context)
 		return;
 	dom_set_attr(type, "arch", "x86_64");
 	say(import_context,
-	    "its architecture i686 becomes x86_64, which runs a system of 32 bits, too");
+	    "its architecture changes from i686 to x86_64, which also runs 32-bit systems");
 }
 
 /* Is it one of the words? */
@@ -373,8 +373,8 @@ static void adapt_machine(struct import_context *import_context)
 		return;
 	dom_set_attr(type, "machine", general);
 	say(import_context,
-	    "the machine type %s is not known on all nodes: it becomes %s, in the nodes' "
-	    "own version",
+	    "the machine type %s is not available on all nodes: it becomes %s, in the version that "
+	    "the nodes support",
 	    machine, general);
 }
 
@@ -393,13 +393,13 @@ static void adapt_pinning(struct import_context *import_context)
 		any |= import_drop_children(tune, pins[i]);
 	drop_if_empty(tune);
 	if (any)
-		say(import_context, "what binds it to certain processors of that host is left out");
+		say(import_context, "its CPU and NUMA pinning is left out");
 }
 
 static void adapt_resource(struct import_context *import_context)
 {
 	if (import_drop_children(import_context->root, "resource"))
-		say(import_context, "the control group of that host is left out");
+		say(import_context, "its cgroup on the source host is left out");
 }
 
 /* Topology and NUMA cells are the guest's own; model and features are that host's. */
@@ -419,8 +419,8 @@ static void adapt_cpu(struct import_context *import_context)
 		dom_drop_attr(cpu, attrs[i]);
 	drop_if_empty(cpu);
 	say(import_context,
-	    "the processor %s is left out: it gets what all nodes have (another one: "
-	    "clusterctl vm set NAME cpu=...)",
+	    "the CPU model %s is left out: the VM gets a model that all nodes support (to choose "
+	    "another: clusterctl vm set NAME cpu=...)",
 	    defined);
 }
 
@@ -436,8 +436,8 @@ static void adapt_foreign(struct import_context *import_context)
 		if (!at->ns || (strcmp(name, "commandline") != 0 && strcmp(name, "override") != 0))
 			continue;
 		say(import_context,
-		    "QEMU options of its own are left out (<%s:%s>): what they need on a "
-		    "node is not known",
+		    "its custom QEMU options are left out (<%s:%s>): the cluster cannot know what "
+		    "they require of a node",
 		    or_nothing((const char *)at->ns->prefix), name);
 		dom_drop(at);
 	}
@@ -465,8 +465,8 @@ static void adapt_tpm(struct import_context *import_context)
 	while ((backend = transient_tpm(import_context->devices)) != NULL) {
 		dom_set_attr(backend, "persistent_state", "yes");
 		say(import_context,
-		    "what its TPM held stays on that host: have the recovery key of its "
-		    "disk encryption at hand, if it has one");
+		    "the contents of its TPM are not imported: if the guest uses disk encryption, "
+		    "have the recovery key ready");
 	}
 }
 
@@ -482,7 +482,8 @@ static void adapt_errors(struct import_context *import_context)
 
 			if (!policy || strcmp(policy, "stop") == 0)
 				continue;
-			say(import_context, "an error of its disk %s stops it, instead of %s='%s'",
+			say(import_context,
+			    "an I/O error on its disk %s now pauses the VM; this replaces %s='%s'",
 			    or_nothing(dom_of(disk, "target", "dev")), names[i], policy);
 			dom_set_attr(dom_child(disk, "driver"), names[i], "stop");
 		}
@@ -508,8 +509,7 @@ static void adapt_vsock(struct import_context *import_context)
 {
 	if (import_drop_children(import_context->devices, "vsock"))
 		say(import_context,
-		    "its socket to the host (<vsock>) is left out: other nodes may not "
-		    "have it");
+		    "its socket to the host (<vsock>) is left out: other nodes may not support it");
 }
 
 static bool leads_to_host(const xmlNode *device)
@@ -539,7 +539,7 @@ static void adapt_waiting_port(struct import_context *import_context, xmlNode *p
 	if (!source || !is_address_of_host(dom_attr(source, "host")))
 		return;
 	say(import_context,
-	    "its <%s> listened on %s, an address of that host, and leads nowhere now",
+	    "its <%s> listened on %s, an address of the source host, and is now disconnected",
 	    (const char *)port->name, dom_attr(source, "host"));
 	import_drop_children(port, "source");
 	import_drop_children(port, "protocol");
@@ -569,7 +569,7 @@ static void adapt_ports(struct import_context *import_context)
 			continue;
 		/* libvirt makes the socket of a channel itself, and names it as it likes. */
 		if (!dom_attr_is(dom_child(at, "source"), "mode", "bind"))
-			say(import_context, "its <%s> led to %s, and leads nowhere now",
+			say(import_context, "its <%s> was connected to %s, and is now disconnected",
 			    (const char *)at->name, path);
 		import_drop_children(at, "source");
 		if (!dom_is(at, "channel"))
@@ -586,16 +586,16 @@ static void adapt_graphics(struct import_context *import_context)
 
 		if (is_address_of_host(listen ? listen : dom_attr(at, "listen"))) {
 			say(import_context,
-			    "its screen no longer listens on %s, an address of that host, "
-			    "but where libvirt on a node does by itself",
+			    "its display listens on libvirt's default address instead of %s, an "
+			    "address of the source host",
 			    listen ? listen : dom_attr(at, "listen"));
 			import_drop_children(at, "listen");
 			dom_drop_attr(at, "listen");
 		}
 		if (port && *port != '-' && !dom_attr_is(at, "autoport", "yes")) {
 			say(import_context,
-			    "its screen no longer has port %s, which may be taken on a "
-			    "node: it gets a free one",
+			    "its display no longer uses port %s, which may be in use on a node: it "
+			    "gets a free port",
 			    port);
 			dom_drop_attr(at, "port");
 			dom_drop_attr(at, "tlsPort");
@@ -630,7 +630,7 @@ static void adapt_media(struct import_context *import_context)
 		if (!is_removable(disk) || !*source ||
 		    import_is_on_volume(source, import_context->home))
 			continue;
-		say(import_context, "%s is taken out of the drive %s: it lies on no volume", source,
+		say(import_context, "%s is ejected from drive %s: it is not on a volume", source,
 		    or_nothing(dom_of(disk, "target", "dev")));
 		import_drop_children(disk, "source");
 		import_drop_children(disk, "backingStore");
@@ -679,8 +679,9 @@ int domain_import_check(const struct foreign *foreign, const struct import_targe
 	const char *machine = dom_attr(type, "machine");
 
 	if (machine && !known_somewhere(home, machine)) {
-		buf_printf(why, "it is a machine of the type %s%s%s, which no node has", machine,
-			   dom_attr(type, "arch") ? " with a processor " : "",
+		buf_printf(why,
+			   "the VM has the machine type %s%s%s, which no node supports", machine,
+			   dom_attr(type, "arch") ? " for the architecture " : "",
 			   or_nothing(dom_attr(type, "arch")));
 		return -EINVAL;
 	}
@@ -777,16 +778,17 @@ int domain_import_check_copy(const struct foreign *foreign, const char *target, 
 
 	if (below || (own && from && strcmp(from, "raw") != 0))
 		buf_printf(why,
-			   "its disk %s %s %s, which a copy keeps only of a single raw file: put "
-			   "its files on a volume as they are, and write their paths into the "
+			   "its disk %s %s %s, which a copy preserves only for a single raw file: "
+			   "put the disk's files on a volume unchanged, and use their paths in the "
 			   "definition",
-			   target, own ? "is" : "builds on an image that is", own ? own : below);
+			   target, own ? "is" : "has a backing file that is", own ? own : below);
 	else if (own && format && strcmp(format, "raw") != 0)
-		buf_printf(why, "its disk %s is %s, which only a raw copy keeps: leave out "
-			   "--format", target, own);
+		buf_printf(why,
+			   "its disk %s is %s, which only a raw copy preserves: omit --format",
+			   target, own);
 	else if (dom_child(disk, "shareable") && format && strcmp(format, "raw") != 0)
-		buf_printf(why, "its disk %s is shared (<shareable/>), which only a raw file can "
-			   "be: leave out --format", target);
+		buf_printf(why, "its disk %s is shared (<shareable/>), which requires the raw "
+			   "format: omit --format", target);
 	else
 		return 0;
 	return -EINVAL;
@@ -802,8 +804,9 @@ void domain_import_suit_copy(struct foreign *foreign, const char *target, const 
 		dom_set_attr(disk, "device", "disk");
 		dom_drop_attr(disk, "sgio");
 		dom_drop_attr(disk, "rawio");
-		buf_printf(said, "its disk %s was a LUN, and is an ordinary disk now: it has "
-			   "another serial number, and takes no SCSI reservations\n", target);
+		buf_printf(said, "its disk %s was a LUN, and is now an ordinary disk: it has a "
+			   "different serial number, and does not support SCSI reservations\n",
+			   target);
 	}
 	if (!driver || strcmp(format, "qcow2") == 0)
 		return;
@@ -811,8 +814,9 @@ void domain_import_suit_copy(struct foreign *foreign, const char *target, const 
 	tuned |= dom_attr(driver, "discard_no_unref") != NULL;
 	dom_drop_attr(driver, "discard_no_unref");
 	if (tuned)
-		buf_printf(said, "the settings for qcow2 of its disk %s are left out: the copy is "
-			   "%s\n", target, format);
+		buf_printf(said,
+			   "the qcow2 settings of its disk %s are left out: the copy is %s\n",
+			   target, format);
 }
 
 /* The copy has the same bytes, so the guest needs the same to make sense of them. */

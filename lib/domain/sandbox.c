@@ -37,7 +37,7 @@ static int add_firmware(xmlNode *os, const xmlNode *from, const char *nvram_path
 	const char *path = loader ? dom_text(loader) : "", *template = dom_attr(nvram, "template");
 
 	if (*path && !allowed_is_packaged(path)) {
-		buf_printf(why, "its firmware %s is not below /usr/share", path);
+		buf_printf(why, "the VM's firmware %s is not under /usr/share", path);
 		return -EINVAL;
 	}
 	if (*path)
@@ -140,7 +140,9 @@ static int add_devices(xmlNode *devices, const xmlNode *domain, const struct san
 	for (const xmlNode *disk = dom_child(from, "disk"); disk; disk = dom_next(disk, "disk"))
 		disks_n += add_disk(devices, disk, files);
 	if (disks_n != files->disks_n) {
-		buf_printf(why, "its definition has %zu of its %zu disks", disks_n, files->disks_n);
+		buf_printf(why,
+			   "the VM's definition lists %zu of its %zu disks",
+			   disks_n, files->disks_n);
 		return -EINVAL;
 	}
 	if (tpm)

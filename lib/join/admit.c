@@ -44,14 +44,14 @@ static bool speaks_as_we(const struct join_request *applicant, const struct admi
 	    applicant->protocol_min > cluster->protocol_max)
 		return admit_refuse(
 			answer,
-			"clusterd %s here and clusterd %s of the cluster have no protocol in "
-			"common: install the version of the cluster here",
+			"clusterd %s on this machine and clusterd %s in the cluster have no "
+			"protocol in common: install the cluster's version here",
 			applicant->version, cluster->version);
 	if (applicant->feature_max < cluster->feature_level)
 		return admit_refuse(
 			answer,
-			"clusterd %s here knows feature levels up to %u, and cluster %s is "
-			"at level %u: install clusterd %s here",
+			"clusterd %s on this machine supports feature levels up to %u, but cluster "
+			"%s is at level %u: install clusterd %s here",
 			applicant->version, (unsigned)applicant->feature_max, cluster->name,
 			(unsigned)cluster->feature_level, cluster->version);
 	return true;
@@ -63,22 +63,22 @@ static bool is_sound(const struct join_request *applicant, const struct admit_cl
 	if (!text_valid_name(applicant->name, NAME_MAX_BYTES))
 		return admit_refuse(
 			answer,
-			"'%.100s' is no name for a node: give --name with letters, digits, "
-			"'.', '_' and '-'",
+			"'%.100s' is not a valid node name: use --name with letters, digits, '.', "
+			"'_' and '-'",
 			applicant->name);
 	for (size_t i = 0; i < applicant->links_n; i++)
 		if (!text_valid_address(applicant->links[i]) ||
 		    text_address_flaw(applicant->links[i]))
 			return admit_refuse(
 				answer,
-				"other nodes cannot reach this one by the address %.100s: "
-				"give --link with one that they can",
+				"other nodes cannot reach this machine at %.100s: use --link with "
+				"an address that they can reach",
 				applicant->links[i]);
 	if (applicant->links_n < cluster->links_n || applicant->links_n == 0)
 		return admit_refuse(
 			answer,
-			"the nodes of cluster %s have %zu links each, and this one would "
-			"have %zu: give --link for each",
+			"the nodes of cluster %s have %zu links each, but this node would have "
+			"%zu: specify --link once for each link",
 			cluster->name, cluster->links_n, applicant->links_n);
 	return true;
 }
@@ -98,7 +98,7 @@ static bool has_their_family(const struct join_request *applicant,
 		if (is_ipv6(applicant->links[i]) != is_ipv6(other->links[i]))
 			return admit_refuse(
 				answer,
-				"%s cannot be on one link with %s of node %s: give --link with "
+				"%s cannot be on the same link as %s of node %s: use --link with "
 				"an %s address",
 				applicant->links[i], other->links[i], other->name,
 				is_ipv6(other->links[i]) ? "IPv6" : "IPv4");
@@ -132,10 +132,9 @@ static bool has_their_network(const struct join_request *applicant,
 			return true;
 	return admit_refuse(
 		answer,
-		"guests of cluster %s move by the network %s (migration.network), and this "
-		"machine has no address there: give it one; or, if it is to be a witness, "
-		"first add it there as one: clusterctl node add %s --address %s%s%s%s%s "
-		"--witness",
+		"cluster %s migrates VMs over the network %s (migration.network), but this machine "
+		"has no address in it: configure one; or, for a witness, first run this on the "
+		"cluster: clusterctl node add %s --address %s%s%s%s%s --witness",
 		cluster->name, cluster->network, applicant->name, applicant->links[0],
 		has_two ? " --link " : "", has_two ? applicant->links[0] : "",
 		has_two ? " --link " : "", has_two ? applicant->links[1] : "");
@@ -194,24 +193,23 @@ static bool applicant_is_unique(const struct join_request *applicant,
 	if (*applicant->replaces && !node_called(cluster, applicant->replaces))
 		return admit_refuse(
 			answer,
-			"cluster %s has no node %.100s whose place this one could take: "
-			"clusterctl node list there shows all",
+			"cluster %s has no node %.100s to replace: run clusterctl node list on the "
+			"cluster to see its nodes",
 			cluster->name, applicant->replaces);
 	if (node && !gives_way(applicant, node))
 		return admit_refuse(
 			answer,
-			"cluster %s has a node %s already%s%s: give this one another --name, "
-			"or, if that one is gone for good and this one takes its place, --replace "
-			"%s",
+			"cluster %s already has a node %s%s%s: choose another --name or, if that "
+			"node is gone for good and this machine replaces it, use --replace %s",
 			cluster->name, node->name, *node->address ? ", at " : "", node->address,
 			node->name);
 	node = node_at(applicant, cluster, &link);
 	if (node)
 		return admit_refuse(
 			answer,
-			"%s is the address of node %s of cluster %s: give --link with one of "
-			"this machine's own, or, if %s is gone for good and this one takes "
-			"its place, --replace %s",
+			"%s is the address of node %s of cluster %s: use --link with one of this "
+			"machine's own addresses or, if %s is gone for good and this machine "
+			"replaces it, use --replace %s",
 			link, node->name, cluster->name, node->name, node->name);
 	if (cluster->nodes_n >= NODES_MAX)
 		return admit_refuse(answer, "cluster %s is full: it has %zu nodes", cluster->name,
@@ -239,8 +237,9 @@ enum admission admit(const struct join_request *applicant, const struct admit_cl
 		if (known) {
 			admit_refuse(
 				&answer,
-				"this machine was added as %s at %s by the same token: join with "
-				"that name and its links, or clusterctl node remove %s there first",
+				"this machine was already added as %s at %s with the same token: "
+				"join with that name and its links, or first run clusterctl node "
+				"remove %s on the cluster",
 				node->name, node->address, node->name);
 			return ADMIT_NO;
 		}

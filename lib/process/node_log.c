@@ -114,7 +114,7 @@ static bool read_journal(const struct node_log_query *query, const struct journa
 	if (r < 0)
 		buf_printf(&log->why, "journalctl cannot be run: %s", strerror(-r));
 	else if (result.timed_out && !result.output.len)
-		buf_append_str(&log->why, "journalctl did not answer in time");
+		buf_append_str(&log->why, "journalctl did not respond in time");
 	else if (result.exited && result.status == NOT_FOUND)
 		buf_append_str(&log->why, "journalctl is not installed");
 	else if (!result.timed_out && (!result.exited || result.status != 0))
@@ -209,7 +209,7 @@ static void append_qemu_log(const struct node_log_query *query, const char *path
 		return;
 	r = read_tail(path, QEMU_FILE_MAX, &text);
 	if (r < 0)
-		buf_printf(&lines, "It cannot be read: %s\n", strerror(-r));
+		buf_printf(&lines, "The log cannot be read: %s\n", strerror(-r));
 	else if (!filter_qemu_log(query, (char *)text.data, &lines) && r > 0)
 		log->is_truncated = true;
 	if (lines.len)
@@ -260,7 +260,8 @@ static void read_system(const struct node_log_query *query, struct buf *raw)
 		if (r == 0)
 			buf_printf(raw, "%s\n", buf_str(&text));
 		else
-			buf_printf(raw, "It cannot be read: %s\n", strerror(r < 0 ? -r : EFBIG));
+			buf_printf(raw,
+				   "The log cannot be read: %s\n", strerror(r < 0 ? -r : EFBIG));
 	}
 }
 

@@ -122,8 +122,8 @@ int spare_space_check_copy(const char *directory, const char *replaced,
 
 	if (r < 0 || volume.free + spare_space_used(replaced, 0) >= space->needed + volume.spare)
 		return r;
-	buf_printf(why, "the copy needs %s, and its volume has %s left, of which %d %% must stay "
-		   "free: make room first", text_format_bytes(needed, space->needed),
+	buf_printf(why, "the copy needs %s, but its volume has %s left and must keep %d %% of its "
+		   "size free: free up space first", text_format_bytes(needed, space->needed),
 		   text_format_bytes(left, volume.free), SPARE_PERCENT);
 	return -ENOSPC;
 }

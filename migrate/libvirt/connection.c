@@ -169,7 +169,7 @@ static bool name_hook(const char *message, char *ret, size_t size)
 		return false;
 	while (path > message && path[-1] != ' ')
 		path--;
-	snprintf(ret, size, "the hook %.*s refuses it, and does not say why",
+	snprintf(ret, size, "the hook %.*s refused without giving a reason",
 		 (int)strcspn(path, " )"), path);
 	return true;
 }

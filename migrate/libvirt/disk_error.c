@@ -16,18 +16,18 @@ static const struct cause {
 	bool anywhere; /* it is not this node's fault more than another's */
 } causes[] = {
 	{ "Is another process using the image", "is in use by another process",
-	  "that may be this very VM, which runs elsewhere, or a dead node's lock on NFS: look with "
-	  "virsh list on every node first, and end nothing before that; if it is neither, find "
-	  "what has it open, on any node (fuser -v)", true },
-	{ "No such file or directory", "is not there", "mount its storage, or correct its path" },
-	{ "Permission denied", "may not be opened",
-	  "check its owner and mode, those of the directories above it, and what AppArmor or "
-	  "SELinux denied (journalctl -k)" },
+	  "this VM may be running elsewhere, or a dead node may hold an NFS lock: run virsh list "
+	  "on every node before you kill anything; if it is neither, find the process that has the "
+	  "file open, on any node (fuser -v)", true },
+	{ "No such file or directory", "does not exist", "mount its storage, or correct its path" },
+	{ "Permission denied", "is not accessible",
+	  "check the owner and mode of the file and its parent directories, and look for AppArmor "
+	  "or SELinux denials (journalctl -k)" },
 	{ "Read-only file system", "is on a read-only file system",
-	  "see why that is not mounted to be written" },
-	{ "Input/output error", "cannot be read", "see to its storage (journalctl -k)" },
-	{ "Image is not in", "is no image of its format",
-	  "correct the type of its driver, or restore the image", true },
+	  "find out why it is not mounted read-write" },
+	{ "Input/output error", "cannot be read", "check its storage (journalctl -k)" },
+	{ "Image is not in", "is not in the configured image format",
+	  "correct its driver type, or restore the image", true },
 };
 
 static const struct cause *cause_of(const char *said)

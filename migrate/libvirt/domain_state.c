@@ -62,7 +62,8 @@ static void look_for_process(const char *uuid, struct domain_state *observed)
 		snprintf(observed->text, sizeof(observed->text), "%s", late_write_text(uuid));
 	else if (r == 0)
 		snprintf(observed->text, sizeof(observed->text),
-			 "libvirt has no such domain running, but its QEMU process %d is there",
+			 "libvirt does not list the domain as running, but its QEMU process %d "
+			 "exists",
 			 (int)pid);
 	else
 		snprintf(observed->text, sizeof(observed->text), "/proc cannot be read: %s",
@@ -215,7 +216,7 @@ static void domain_state_judge(virDomainPtr domain, const char *uuid,
 		look_for_process(uuid, observed);
 		break;
 	default:
-		snprintf(observed->text, sizeof(observed->text), "libvirt gives it the state %d",
+		snprintf(observed->text, sizeof(observed->text), "libvirt reports the state %d",
 			 state);
 	}
 }

@@ -152,22 +152,22 @@ static const char *find_doubt(const struct handover *h, pid_t pid)
 	struct qemu_process_vcpus vcpus;
 
 	if (pid != h->pid)
-		return "its process is another one than when the move began";
+		return "its QEMU process has changed since the migration started";
 	if (qemu_process_vcpus_read(pid, &vcpus) < 0)
-		return "what its virtual CPUs did cannot be read";
+		return "the activity of its vCPUs cannot be read";
 	if (!qemu_process_vcpus_stood(&h->vcpus, &vcpus))
-		return "its virtual CPUs have run since they were stopped";
+		return "its vCPUs have run since they were paused";
 	if (h->ran_on(h->context, false))
-		return "libvirt resumed it, or was away meanwhile";
+		return "libvirt resumed it, or was unreachable in the meantime";
 	return NULL;
 }
 
 static void await_end(int pidfd, struct outcome *ret)
 {
 	if (qemu_process_wait(pidfd, ENDING_MS) == 0)
-		outcome_set(ret, OUTCOME_ABSENT, "the source was gone already");
+		outcome_set(ret, OUTCOME_ABSENT, "the source QEMU process had already exited");
 	else
-		outcome_set(ret, OUTCOME_TIMEOUT, "the source is ending, but is not gone yet");
+		outcome_set(ret, OUTCOME_TIMEOUT, "the source QEMU process is still exiting");
 }
 
 /*
@@ -182,10 +182,12 @@ static void handover_end_source(int pidfd, pid_t pid, const struct handover *h, 
 	if (r == 0) {
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	} else if (r == -ETIMEDOUT) {
-		outcome_set(ret, OUTCOME_TIMEOUT, "the source was killed but has not ended yet");
+		outcome_set(ret, OUTCOME_TIMEOUT,
+			    "the source QEMU process was killed but has not exited yet");
 	} else {
 		qemu_process_thaw(pidfd);
-		outcome_set(ret, OUTCOME_RAN_ON, "the source cannot be killed: %s", strerror(-r));
+		outcome_set(ret, OUTCOME_RAN_ON,
+			    "the source QEMU process cannot be killed: %s", strerror(-r));
 	}
 }
 
@@ -200,17 +202,18 @@ static bool handover_is_late(const struct handover *h, struct outcome *ret)
 	if (h->paused_before || now_ms < h->suspended_ms + h->guard_ms)
 		return false;
 	if (now_ms < h->asked_ms + h->guard_ms)
-		outcome_set(ret, OUTCOME_TIMEOUT, "libvirtd has yet to end the source");
+		outcome_set(ret, OUTCOME_TIMEOUT, "libvirtd has not stopped the source VM yet");
 	else
-		outcome_set(ret, OUTCOME_RAN_ON, "the source was left as it is: it has been "
-			    "stopped for so long that libvirtd may have resumed it");
+		outcome_set(ret, OUTCOME_RAN_ON,
+			    "the source VM was left untouched: it was paused so long ago that "
+			    "libvirtd may have resumed it");
 	return true;
 }
 
 static void handover_leave_source(int pidfd, struct outcome *ret, const char *why)
 {
 	qemu_process_thaw(pidfd);
-	outcome_set(ret, OUTCOME_RAN_ON, "the source was left as it is: %s", why);
+	outcome_set(ret, OUTCOME_RAN_ON, "the source VM was left untouched: %s", why);
 }
 
 /* heard: libvirt takes the source for stopped by the move. */
@@ -227,7 +230,7 @@ static void end_source(int pidfd, pid_t pid, const struct handover *h, bool hear
 	if (r < 0) {
 		/* It may be ending: whether it runs on is seen when we are asked again. */
 		outcome_set(ret, r == -ETIMEDOUT || !heard ? OUTCOME_TIMEOUT : OUTCOME_RAN_ON,
-			    "the source cannot be stopped: %s", strerror(-r));
+			    "the source QEMU process cannot be stopped: %s", strerror(-r));
 		return;
 	}
 	if (has_stood(h, pid) && !h->ran_on(h->context, true)) {
@@ -235,7 +238,8 @@ static void end_source(int pidfd, pid_t pid, const struct handover *h, bool hear
 		return;
 	}
 	if (!heard)
-		outcome_set(ret, OUTCOME_TIMEOUT, "libvirt does not say how the source is");
+		outcome_set(ret, OUTCOME_TIMEOUT,
+			    "libvirt did not report the state of the source VM");
 	if (!heard || handover_is_late(h, ret)) {
 		qemu_process_thaw(pidfd);
 		return;
@@ -254,11 +258,12 @@ void handover_run(virConnectPtr conn, const struct handover *h, struct outcome *
 	int pidfd, r = qemu_process_open(h->uuid, &pidfd, &pid);
 
 	if (r == -ESRCH) {
-		outcome_set(ret, OUTCOME_ABSENT, "the source was gone already");
+		outcome_set(ret, OUTCOME_ABSENT, "the source QEMU process had already exited");
 		return;
 	}
 	if (r < 0) {
-		outcome_set(ret, OUTCOME_RAN_ON, "its process cannot be told: %s", strerror(-r));
+		outcome_set(ret, OUTCOME_RAN_ON,
+			    "the VM's QEMU process cannot be identified: %s", strerror(-r));
 		return;
 	}
 	answer = conn ? consult_libvirt(conn, h, pidfd, pid) : ANSWER_NONE;
@@ -267,10 +272,10 @@ void handover_run(virConnectPtr conn, const struct handover *h, struct outcome *
 	else if (answer == ANSWER_NONE)
 		end_source(pidfd, pid, h, false, ret);
 	else if (!h->suspended && !h->paused_before)
-		outcome_set(ret, OUTCOME_RAN_ON, "the move has not stopped the source");
+		outcome_set(ret, OUTCOME_RAN_ON, "the migration has not paused the source VM");
 	else if (answer == ANSWER_NO)
 		outcome_set(ret, OUTCOME_RAN_ON,
-			    "libvirt does not take the source for stopped by the move");
+			    "libvirt does not report the source VM as paused by the migration");
 	else
 		end_source(pidfd, pid, h, true, ret);
 	close(pidfd);

@@ -34,8 +34,9 @@ static void hotplug_fail(const struct changing *changing, const char *what)
 		connection_error_code() == VIR_ERR_NO_DOMAIN ? OUTCOME_ABSENT : OUTCOME_FAILED;
 
 	if (strstr(why, "PCI slots") || strstr(why, "PCI buses"))
-		outcome_set(changing->outcome, code, "it has no free slot for a device that is "
-			    "added while it runs: have it at its next start (--next-start)");
+		outcome_set(changing->outcome, code,
+			    "the VM has no free PCI slot for hot-plugging: add the device at the "
+			    "next start (--next-start)");
 	else
 		outcome_set(changing->outcome, code, "%s: %s", what, why);
 }
@@ -51,7 +52,7 @@ static enum there look_for(const struct changing *changing, struct buf *ret_xml)
 	char why[DOMAIN_WHY_SIZE];
 
 	if (!xml) {
-		hotplug_fail(changing, "libvirt does not say what it has");
+		hotplug_fail(changing, "libvirt did not report the VM's devices");
 		return NOT_KNOWN;
 	}
 	if (domain_edit_read(xml, strlen(xml), &live, why, sizeof(why)) < 0) {
@@ -92,13 +93,14 @@ static void hotplug_attach(const struct changing *changing)
 
 	if (there == THERE && !is_the_one(changing, buf_str(&xml)))
 		outcome_set(changing->outcome, OUTCOME_FAILED,
-			    "the guest has another device %s: take that out first, or have the "
-			    "new one at its next start (--next-start)", changing->change->device);
+			    "the guest already has a different device %s: remove it first, or add "
+			    "the new one at the next start (--next-start)",
+			    changing->change->device);
 	if (there != NOT_THERE)
 		return;
 	if (virDomainAttachDeviceFlags(changing->domain, changing->change->xml,
 				       VIR_DOMAIN_AFFECT_LIVE) < 0)
-		hotplug_fail(changing, "it cannot be added while it runs");
+		hotplug_fail(changing, "the device cannot be added while the VM is running");
 }
 
 /* False: the device will not go. One that was asked to go before is on its way. */
@@ -108,8 +110,8 @@ static bool ask_to_go(const struct changing *changing, const char *xml)
 	    connection_error_code() == VIR_ERR_DEVICE_MISSING ||
 	    strstr(connection_error(), "already in the process of unplug"))
 		return true;
-	hotplug_fail(changing, "it cannot be taken out while it runs, but at its next start "
-			       "(--next-start)");
+	hotplug_fail(changing, "the device cannot be removed while the VM is running, only at its "
+		     "next start (--next-start)");
 	return false;
 }
 
@@ -133,9 +135,10 @@ static void remove_device(const struct changing *changing)
 		clock_sleep(LOOK_MS);
 	}
 	outcome_set(changing->outcome, OUTCOME_FAILED,
-		    "the guest did not let %s go within %d s: is it in use there, or the guest not "
-		    "up yet? It may still go, at a reboot at the latest; --next-start takes it out "
-		    "then for certain", changing->change->device, STILL_MS / 1000);
+		    "the guest did not release %s within %d s: the device may be in use, or the "
+		    "guest may still be booting. It may yet be removed, at a reboot at the latest; "
+		    "use --next-start to be sure that it is gone at the next start",
+		    changing->change->device, STILL_MS / 1000);
 }
 
 /* ---------------------------------------------------------------- memory and vCPUs */
@@ -147,7 +150,7 @@ static bool set_vcpus(const struct changing *changing)
 	if (!wanted || virDomainGetVcpusFlags(changing->domain, VIR_DOMAIN_AFFECT_LIVE) == wanted ||
 	    virDomainSetVcpusFlags(changing->domain, (unsigned)wanted, VIR_DOMAIN_AFFECT_LIVE) == 0)
 		return true;
-	hotplug_fail(changing, "the number of its vCPUs cannot be changed while it runs");
+	hotplug_fail(changing, "the number of vCPUs cannot be changed while the VM is running");
 	return false;
 }
 
@@ -165,7 +168,7 @@ static bool add_module(const struct changing *changing)
 		 changing->change->memory_mib - max_mib);
 	if (virDomainAttachDeviceFlags(changing->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0)
 		return true;
-	hotplug_fail(changing, "memory cannot be added while it runs");
+	hotplug_fail(changing, "memory cannot be added while the VM is running");
 	return false;
 }
 
@@ -174,7 +177,7 @@ static bool has_memory(const struct changing *changing, uint64_t *ret_mib)
 	virDomainInfo info;
 
 	if (virDomainGetInfo(changing->domain, &info) < 0) {
-		hotplug_fail(changing, "libvirt does not say how much memory it has");
+		hotplug_fail(changing, "libvirt did not report the VM's memory size");
 		return false;
 	}
 	*ret_mib = (info.memory + KIB / 2) / KIB;
@@ -216,7 +219,7 @@ static bool set_memory(const struct changing *changing)
 		return true;
 	if (virDomainSetMemoryFlags(changing->domain, change->memory_mib * KIB,
 				    VIR_DOMAIN_AFFECT_LIVE) < 0) {
-		hotplug_fail(changing, "its memory cannot be changed while it runs");
+		hotplug_fail(changing, "the memory size cannot be changed while the VM is running");
 		return false;
 	}
 	if (wait_for_balloon(changing, &mib))
@@ -251,7 +254,7 @@ void hotplug_run(virConnectPtr conn, const char *uuid, const Wire__DomChange *ch
 
 	outcome_set(ret, OUTCOME_OK, "%s", "");
 	if (connection_domain(conn, uuid, &domain) < 0) {
-		hotplug_fail(&changing, "libvirt does not say how it is");
+		hotplug_fail(&changing, "libvirt did not report the VM's state");
 		return;
 	}
 	changing.domain = domain;

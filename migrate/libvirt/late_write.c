@@ -208,9 +208,9 @@ bool late_write_waits_for_memory(const char *uuid)
 const char *late_write_text(const char *uuid)
 {
 	if (late_write_waits_for_memory(uuid))
-		return "its QEMU process has ended, and keeps its disks locked until the kernel "
+		return "its QEMU process has exited, but the disks stay locked until the kernel "
 		       "has freed its memory";
-	return "its QEMU process is gone, but a write of it is still under way (io_uring or a "
+	return "its QEMU process is gone, but one of its writes is still in flight (io_uring or a "
 	       "network disk), probably waiting for storage";
 }
 

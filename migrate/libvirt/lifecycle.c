@@ -29,7 +29,7 @@ static int domain_look_up(virConnectPtr conn, const char *uuid, virDomainPtr *re
 	int r = connection_domain(conn, uuid, ret_domain);
 
 	if (r == -ENOENT)
-		outcome_set(outcome, OUTCOME_ABSENT, "libvirt knows no such domain");
+		outcome_set(outcome, OUTCOME_ABSENT, "the domain does not exist in libvirt");
 	else if (r < 0)
 		outcome_set(outcome, OUTCOME_FAILED, "%s", connection_error());
 	return r;
@@ -41,7 +41,7 @@ static void outcome_from_call(int r, struct outcome *outcome)
 	if (r == 0)
 		outcome_set(outcome, OUTCOME_OK, "%s", "");
 	else if (connection_error_code() == VIR_ERR_NO_DOMAIN)
-		outcome_set(outcome, OUTCOME_ABSENT, "libvirt knows no such domain");
+		outcome_set(outcome, OUTCOME_ABSENT, "the domain does not exist in libvirt");
 	else
 		outcome_set(outcome, OUTCOME_FAILED, "%s", connection_error());
 }
@@ -81,15 +81,15 @@ static void judge_present(virConnectPtr conn, const char *uuid, uint64_t vm, uin
 		outcome_set(ret, OUTCOME_FAILED, STALE_ARRIVAL_REMEDY, virDomainGetName(domain));
 	else if (r < 0)
 		outcome_set(ret, OUTCOME_FAILED,
-			    "it is there already, but what it is cannot be told: %s",
+			    "the domain already exists, but cannot be identified: %s",
 			    connection_error());
 	else if (r > 0)
-		outcome_set(ret, OUTCOME_OK, "it was running already");
+		outcome_set(ret, OUTCOME_OK, "the VM was already running");
 	else
 		outcome_set(
 			ret, OUTCOME_FAILED,
-			"a domain with this uuid runs here already that was not started by this "
-			"order; it was left alone");
+			"a domain with this UUID is already running here, but was not started by "
+			"this request; it was left untouched");
 }
 
 void lifecycle_on(virConnectPtr conn, const char *uuid, const char *xml, uint64_t vm,
@@ -127,7 +127,8 @@ bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
 	}
 	while (is_asleep(domain)) {
 		if (clock_ms() >= until_ms) {
-			outcome_set(ret, OUTCOME_FAILED, "the guest is asleep, and does not wake");
+			outcome_set(ret, OUTCOME_FAILED,
+				    "the guest is asleep, and did not wake up");
 			return false;
 		}
 		clock_sleep(WAKE_LOOK_MS);
@@ -157,12 +158,12 @@ int lifecycle_hears(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	}
 	if (domain_state_has_crashed(state, reason)) {
 		outcome_set(ret, OUTCOME_REFUSED,
-			    "it has crashed and cannot hear the power button");
+			    "the guest has crashed and cannot respond to a shutdown request");
 		return -1;
 	}
 	if (state == VIR_DOMAIN_PAUSED) {
 		outcome_set(ret, OUTCOME_REFUSED,
-			    "it is paused (%s) and cannot hear the power button",
+			    "the VM is paused (%s) and cannot respond to a shutdown request",
 			    domain_state_pause_reason(reason));
 		return -1;
 	}
@@ -219,8 +220,8 @@ static int end_process(const char *uuid, uint64_t timeout_ms, const char *why, s
 		outcome_set(ret, OUTCOME_OK, "%s", why);
 	else if (r == -ETIMEDOUT)
 		outcome_set(ret, OUTCOME_TIMEOUT,
-			    "its QEMU process was killed but is still there, probably waiting for "
-			    "storage");
+			    "its QEMU process was killed but has not exited, and is probably "
+			    "waiting for storage");
 	else
 		outcome_set(ret, OUTCOME_FAILED, "its QEMU process cannot be killed: %s (%.300s)",
 			    strerror(-r), why);
@@ -233,8 +234,8 @@ static void end_wholly(virConnectPtr conn, const char *uuid, enum lifecycle_off 
 	struct outcome why = { 0 };
 	pid_t pid;
 
-	outcome_set(&why, OUTCOME_OK, "%s; killed by its process id",
-		    conn ? "libvirt has not ended it" : "libvirtd does not answer");
+	outcome_set(&why, OUTCOME_OK, "%s; the QEMU process was killed directly",
+		    conn ? "libvirt did not stop the VM" : "libvirtd is not responding");
 	if (how == POWER_OFF_AT_ONCE && end_process(uuid, timeout_ms, "", ret) < 0)
 		return;
 	if (conn && domain_destroy(conn, uuid, &why) == 0 &&
@@ -267,7 +268,7 @@ void lifecycle_pause(virConnectPtr conn, const char *uuid, struct outcome *ret)
 		return;
 	if (virDomainGetState(domain, &state, &reason, 0) == 0 &&
 	    (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED))
-		outcome_set(ret, OUTCOME_OK, "it was paused already (%s)",
+		outcome_set(ret, OUTCOME_OK, "the VM was already paused (%s)",
 			    state == VIR_DOMAIN_PAUSED ? domain_state_pause_reason(reason)
 						       : "crashed");
 	else
@@ -291,10 +292,10 @@ void lifecycle_resume(virConnectPtr conn, const char *uuid, struct outcome *ret)
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else if (state == VIR_DOMAIN_SHUTOFF)
 		outcome_set(ret, OUTCOME_ABSENT, "%s",
-			    error ? error : "it ended when it was resumed");
+			    error ? error : "the VM stopped when it was resumed");
 	else
 		outcome_set(ret, OUTCOME_FAILED, "%s",
-			    error ? error : "libvirt resumed it, but it does not run");
+			    error ? error : "libvirt resumed the VM, but it is not running");
 }
 
 void lifecycle_retry(virConnectPtr conn, const char *uuid, struct outcome *ret)
@@ -306,7 +307,7 @@ void lifecycle_retry(virConnectPtr conn, const char *uuid, struct outcome *ret)
 		return;
 	if (virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
 	    reason != VIR_DOMAIN_PAUSED_IOERROR) {
-		outcome_set(ret, OUTCOME_REFUSED, "it is paused for another reason (%s)",
+		outcome_set(ret, OUTCOME_REFUSED, "the VM is paused for another reason (%s)",
 			    domain_state_pause_reason(reason));
 		return;
 	}
@@ -316,7 +317,7 @@ void lifecycle_retry(virConnectPtr conn, const char *uuid, struct outcome *ret)
 		if (virDomainGetState(domain, &state, &reason, 0) < 0)
 			outcome_from_call(-1, ret);
 		else if (state == VIR_DOMAIN_PAUSED)
-			outcome_set(ret, OUTCOME_FAILED, "its disk stopped it again");
+			outcome_set(ret, OUTCOME_FAILED, "a disk error paused the VM again");
 	}
 }
 

@@ -316,13 +316,13 @@ void local_disk_advise(const char *path, char *ret, size_t size)
 	if (fs)
 		snprintf(ret, size,
 			 "put it on a volume (clusterctl volume list); or, if you mount that %s on "
-			 "one node after the other, never on two at once, say so of a directory "
-			 "in it: clusterctl volume add NAME dir:DIRECTORY --declared-shared",
+			 "only one node at a time, never on two, declare a directory in it as "
+			 "shared: clusterctl volume add NAME dir:DIRECTORY --declared-shared",
 			 fs->name);
 	else
 		snprintf(ret, size,
-			 "put it on a volume (clusterctl volume list), or, if all nodes do share "
-			 "that place, say so (clusterctl volume add)");
+			 "put it on a volume (clusterctl volume list) or, if all nodes do share "
+			 "that storage, add it as a volume (clusterctl volume add)");
 }
 
 /* ---------------------------------------------------------------- disks */

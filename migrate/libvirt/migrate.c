@@ -124,7 +124,7 @@ static bool skips_page_cache(const Wire__Disk *disk)
 
 /* The only obstacle to a live move that does not hinder a quick one, which ends the process. */
 static const char cached[] =
-	"does not have cache='none', so that what the other node reads may be stale";
+	"does not have cache='none', so the other node might read stale data";
 
 /* The obstacle to moving this disk, which is at path here; NULL: none. */
 static const char *judge_disk(const Wire__Disk *disk, const char *path, const char *const *paths,
@@ -138,9 +138,9 @@ static const char *judge_disk(const Wire__Disk *disk, const char *path, const ch
 	if (pool && path && stat(path, &st) == 0)
 		file = !S_ISBLK(st.st_mode);
 	if (!path || (!file && !pool && strcmp(disk->kind, "block") != 0))
-		return "is of a kind that cannot be on two nodes at once";
+		return "is of a type that two nodes cannot use at once";
 	if (file && !is_shared_fs(path) && !lies_on_shared_path(path, paths, n))
-		return "is a file on no volume that is declared shared";
+		return "is not on a volume that is declared shared";
 	return skips_page_cache(disk) || disk->shareable ? NULL : cached;
 }
 
@@ -152,9 +152,9 @@ static void say_against(const char *name, const Wire__Disk *disk, const char *ag
 
 	if (against == cached && used > 0 && (size_t)used < size)
 		snprintf(ret_why + used, size - (size_t)used,
-			 "; clusterctl vm migrate %s --quick moves it all the same, or write "
-			 "cache='none' in the disk's <driver> (clusterctl vm edit %s), which holds "
-			 "from its next start", name, name);
+			 "; use clusterctl vm migrate %s --quick instead, or set cache='none' in "
+			 "the disk's <driver> (clusterctl vm edit %s), which takes effect at the "
+			 "next start", name, name);
 }
 
 static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret_why, size_t why_size)
@@ -165,8 +165,8 @@ static void say_own(virConnectPtr conn, const Wire__Disk *own, char *ret_why, si
 
 	local_disk_advise(path ? path : own->source, advice, sizeof(advice));
 	snprintf(ret_why, why_size,
-		 "its disk %s (%s) is on this node alone, and what other nodes have by that name "
-		 "holds other data; move it along (clusterctl vm migrate --with-disks), or %s",
+		 "its disk %s (%s) is local to this node, and the same path on other nodes holds "
+		 "different data; move it with the VM (clusterctl vm migrate --with-disks), or %s",
 		 own->target, own->source, advice);
 }
 
@@ -206,10 +206,10 @@ int migrate_judge_snapshots(virDomainPtr domain, char *ret_why, size_t why_size)
 	if (!snapshot)
 		return 0;
 	snprintf(ret_why, why_size,
-		 "libvirt has its snapshot '%.100s' on record, and moves no guest live that has "
-		 "one: clusterctl vm migrate %s --quick moves it all the same; or virsh "
-		 "snapshot-delete %s '%.100s' --metadata, on the node where it runs, forgets it "
-		 "and leaves the disks as they are", snapshot, guest, guest, snapshot);
+		 "the VM has the libvirt snapshot '%.100s', which prevents live migration: use "
+		 "clusterctl vm migrate %s --quick instead; or run virsh snapshot-delete %s "
+		 "'%.100s' --metadata on the VM's node, which drops the snapshot's record and "
+		 "leaves the disks unchanged", snapshot, guest, guest, snapshot);
 	return -EPERM;
 }
 
@@ -220,8 +220,8 @@ int migrate_judge_awake(virDomainPtr domain, char *ret_why, size_t why_size)
 	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_PMSUSPENDED)
 		return 0;
 	snprintf(ret_why, why_size,
-		 "the guest has put itself to sleep: wake it with clusterctl vm resume %s, and "
-		 "switch sleep off in it",
+		 "the guest has gone to sleep: wake it with clusterctl vm resume %s, and disable "
+		 "sleep in the guest",
 		 virDomainGetName(domain));
 	return -EPERM;
 }
@@ -269,13 +269,13 @@ void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
 	int r = connection_domain(conn, uuid, &domain);
 
 	if (r == -ENOENT)
-		outcome_set(ret, OUTCOME_ABSENT, "libvirt knows no such domain");
+		outcome_set(ret, OUTCOME_ABSENT, "the domain does not exist in libvirt");
 	else if (r < 0)
 		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
 	else if (other_backup_runs(domain) || virDomainAbortJob(domain) == 0)
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else if (connection_error_code() == VIR_ERR_OPERATION_INVALID)
-		outcome_set(ret, OUTCOME_OK, "no job was under way");
+		outcome_set(ret, OUTCOME_OK, "no job was running");
 	else
 		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
 }
@@ -735,7 +735,7 @@ int migrate_overrule_unsafe(virDomainPtr domain, const struct migration *move, s
 	}
 	if (judge_uncarried(virDomainGetConnect(domain), virDomainGetName(domain), xml, move->carry,
 			    move->shared_paths, move->shared_n, why, sizeof(why)) < 0) {
-		outcome_set(ret, OUTCOME_REFUSED, "it cannot be moved live: %s", why);
+		outcome_set(ret, OUTCOME_REFUSED, "the VM cannot be live-migrated: %s", why);
 		return -EPERM;
 	}
 	return 0;
@@ -751,15 +751,16 @@ const char *migrate_tls_advice(bool tls, const char *error)
 
 	for (size_t i = 0; tls && i < ARRAY_SIZE(signs); i++) {
 		if (strstr(error, signs[i]))
-			return "migration.tls wants certificates for QEMU on both nodes, each for "
-			       "its node's address (clusterd(8), CERTIFICATES): ";
+			return "migration.tls requires QEMU certificates on both nodes, each "
+			       "issued for its node's address (clusterd(8), CERTIFICATES): ";
 	}
 	/* libvirt's own: it looks for these files before it connects. */
 	if (strstr(error, "/etc/pki/CA/") || strstr(error, "/etc/pki/libvirt/"))
-		return "libvirt wants certificates on both nodes, each for its node's address "
-		       "(clusterd(8), CERTIFICATES): ";
+		return "libvirt requires certificates on both nodes, each issued for its node's "
+		       "address (clusterd(8), CERTIFICATES): ";
 	if (strstr(error, ":16514") && strstr(error, "Connection refused"))
-		return "libvirtd there does not listen for TLS (clusterd(8), CERTIFICATES): ";
+		return "libvirtd on the destination is not listening for TLS (clusterd(8), "
+		       "CERTIFICATES): ";
 	return "";
 }
 
@@ -784,24 +785,24 @@ static void say_endless(virDomainPtr domain, const struct watcher *w, struct out
 	/* XBZRLE leaves the link idle, so its speed does not tell which pause would do. */
 	if (w->aborted == ABORT_HOPELESS && w->move->method.cache)
 		outcome_set(ret, OUTCOME_HOPELESS,
-			    "it changes its memory as fast as it is copied: even with XBZRLE its "
-			    "pause could be more than downtime allows (%s); allow what vm migrate "
-			    "--plan names (clusterctl vm set %s downtime=TIME), or save and "
-			    "restore it (vm migrate --quick)",
+			    "the guest changes its memory as fast as it is copied: even with "
+			    "XBZRLE the pause could be longer than downtime allows (%s); raise the "
+			    "limit as vm migrate --plan suggests (clusterctl vm set %s "
+			    "downtime=TIME), or save and restore the VM (vm migrate --quick)",
 			    text_format_ms(limit, w->move->max_blackout_ms), name);
 	else if (w->aborted == ABORT_HOPELESS)
 		outcome_set(ret, OUTCOME_HOPELESS,
-			    "it changes its memory as fast as it is copied: that needs a pause of "
-			    "%s at %s/s, more than downtime allows (%s); allow it (clusterctl "
-			    "vm set %s downtime=%" PRIu64 "s), or save and restore it (vm "
-			    "migrate --quick)",
+			    "the guest changes its memory as fast as it is copied: the migration "
+			    "needs a pause of %s at %s/s, more than downtime allows (%s); raise "
+			    "the limit (clusterctl vm set %s downtime=%" PRIu64 "s), or save and "
+			    "restore the VM (vm migrate --quick)",
 			    text_format_ms(pause, w->pause_ms), speed,
 			    text_format_ms(limit, w->move->max_blackout_ms), name,
 			    w->pause_ms / 1000 + 1);
 	else
 		outcome_set(ret, OUTCOME_HOPELESS,
-			    "it was not over after %s, at %s/s, which is what migration_timeout "
-			    "allows; allow more (clusterctl vm set %s migration_timeout=%um)",
+			    "the migration did not finish within migration_timeout (%s) at %s/s; "
+			    "raise the limit (clusterctl vm set %s migration_timeout=%um)",
 			    text_format_ms(limit, w->move->max_total_ms), speed, name,
 			    w->move->max_total_ms / 30000 + 1);
 }
@@ -820,7 +821,8 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 		outcome_set(ret, r == 0 ? OUTCOME_OK : OUTCOME_ABSENT, "%s", error);
 	else if (r == 0)
 		outcome_set(ret, OUTCOME_FAILED,
-			    "libvirt says that it moved, but it is still here as process %d",
+			    "libvirt reports that the VM has migrated, but it is still on this "
+			    "node as process %d",
 			    process ? (int)pid : 0);
 	else if (cancelled)
 		outcome_set(ret, OUTCOME_CANCELLED, "libvirt's job was cancelled");
@@ -833,10 +835,12 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 	else if (w->aborted == ABORT_TLS_LIMIT)
 		tls_limit_say(TLS_LIMIT_SIZE, w->move->to_older, OUTCOME_HOPELESS, ret);
 	else if (w->aborted == ABORT_LATE)
-		outcome_set(ret, OUTCOME_TIMEOUT, "it did not end before its deadline");
+		outcome_set(ret, OUTCOME_TIMEOUT,
+			    "the migration did not finish before its deadline");
 	else if (strstr(error, "' is already active"))
 		outcome_set(ret, OUTCOME_FAILED,
-			    "%.200s. If no QEMU runs for it there, " STALE_ARRIVAL_REMEDY,
+			    "%.200s. If the VM has no QEMU process on the "
+			    "destination, " STALE_ARRIVAL_REMEDY,
 			    error, virDomainGetName(domain));
 	else
 		say_failed(domain, w->move, error, ret);
@@ -857,7 +861,8 @@ void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret
 	}
 	r = watcher_start(&watcher, move, held, domain);
 	if (r < 0) {
-		outcome_set(ret, OUTCOME_REFUSED, "no thread for it: %s", strerror(-r));
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "cannot create a thread for the migration: %s", strerror(-r));
 		return;
 	}
 	r = migrate_patiently(domain, move, held, false);

@@ -27,13 +27,14 @@ static void end_backup(virDomainPtr domain, struct outcome *ret)
 	while (other_backup_runs(domain)) {
 		if (clock_ms() >= until_ms) {
 			outcome_set(ret, OUTCOME_REFUSED,
-				    "another tool is backing it up, and libvirt has not ended that "
-				    "job within %d s: its target may hang", END_MS / 1000);
+				    "another tool is backing up the VM, and libvirt did not abort "
+				    "that job within %d s: the backup target may be hung",
+				    END_MS / 1000);
 			return;
 		}
 		clock_sleep(LOOK_MS);
 	}
-	outcome_set(ret, OUTCOME_BACKUP_ENDED, "a backup by another tool was ended for it");
+	outcome_set(ret, OUTCOME_BACKUP_ENDED, "another tool's backup of the VM had to be aborted");
 }
 
 bool other_backup_spares(virConnectPtr conn, const char *uuid, bool may_end, struct outcome *ret)
@@ -46,8 +47,9 @@ bool other_backup_spares(virConnectPtr conn, const char *uuid, bool may_end, str
 		end_backup(domain, ret);
 	else
 		outcome_set(ret, OUTCOME_REFUSED,
-			    "another tool is backing it up, and libvirt moves no guest meanwhile: "
-			    "wait for that, or end it with virsh domjobabort %s on its node",
+			    "another tool is backing up the VM, and libvirt cannot migrate it "
+			    "during a backup: wait for the backup, or abort it with virsh "
+			    "domjobabort %s on the VM's node",
 			    virDomainGetName(domain));
 	return false;
 }

@@ -154,7 +154,8 @@ static void watch_look(struct postcopy_watch *w)
 		virDomainAbortJob(w->domain);
 	/* Unable to switch or abort, it could end as a pre-copy. The agent's end aborts it. */
 	if (!w->switched && virConnectIsAlive(w->link.conn) != 1 && !atomic_load(&w->ended)) {
-		fprintf(stderr, "agent kind=vm ended reason=\"libvirtd left before post-copy\"\n");
+		fprintf(stderr,
+			"agent kind=vm ended reason=\"libvirtd disconnected before post-copy\"\n");
 		_exit(1);
 	}
 }
@@ -196,7 +197,8 @@ static void call_failed(const struct migration *move, struct outcome *ret)
 {
 	const char *error = connection_error();
 	const char *advice = strcasestr(error, "postcopy is not supported")
-				     ? "it may need sysctl vm.unprivileged_userfaultfd=1 there: "
+				     ? "the destination may need sysctl "
+				       "vm.unprivileged_userfaultfd=1: "
 				     : migrate_tls_advice(move->tls, error);
 
 	/* Without the link that the hook makes, QEMU cannot create its second monitor. */
@@ -247,9 +249,10 @@ static void reach_and_call(virDomainPtr domain, const struct migration *move, bo
 	if (connection_get(&link, &there) < 0)
 		call_failed(move, ret);
 	else if (has_left && connection_domain(there, move->uuid, &copy) == -ENOENT)
-		outcome_set(ret, OUTCOME_HOPELESS, "the destination has lost it");
+		outcome_set(ret, OUTCOME_HOPELESS, "the VM no longer exists on the destination");
 	else if (has_left && knows_stream)
-		outcome_set(ret, OUTCOME_FAILED, "its memory has not all arrived yet");
+		outcome_set(ret, OUTCOME_FAILED,
+			    "not all of the VM's memory has been transferred yet");
 	else
 		call_and_judge(domain, there, move, has_left, ret);
 }
@@ -276,7 +279,7 @@ static void run_watched(virDomainPtr domain, const struct migration *move, bool 
 	    connection_domain(conn, move->uuid, &w.domain) < 0) {
 		call_failed(move, ret);
 	} else if (pthread_create(&thread, NULL, postcopy_watch_thread, &w) != 0) {
-		outcome_set(ret, OUTCOME_FAILED, "there is no thread for post-copy");
+		outcome_set(ret, OUTCOME_FAILED, "cannot create a thread for post-copy");
 	} else {
 		reach_and_call(domain, move, has_left, knows_stream, ret);
 		atomic_store(&w.ended, true);
@@ -297,14 +300,14 @@ static bool may_begin(virDomainPtr domain, const struct migration *move, struct 
 	int state, reason;
 
 	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_RUNNING)
-		outcome_set(ret, OUTCOME_FAILED, "post-copy takes only a guest that runs");
+		outcome_set(ret, OUTCOME_FAILED, "post-copy requires a running guest");
 	else if (move->tls && move->to_older)
 		tls_limit_say(TLS_LIMIT_POSTCOPY, true, OUTCOME_FAILED, ret);
 	else if (speed && move->max_total_ms &&
 		 dirty_rate_memory(domain) / (speed / 1000 + 1) > move->max_total_ms)
 		outcome_set(ret, OUTCOME_FAILED,
-			    "even post-copy takes longer than migration_timeout allows; allow more "
-			    "(clusterctl vm set %s migration_timeout=TIME)",
+			    "even post-copy takes longer than migration_timeout allows; raise the "
+			    "limit (clusterctl vm set %s migration_timeout=TIME)",
 			    virDomainGetName(domain));
 	else
 		return other_backup_spares(virDomainGetConnect(domain), move->uuid, false, ret);
@@ -317,7 +320,7 @@ void postcopy_run(virConnectPtr conn, const struct migration *move, struct outco
 	int r = connection_domain(conn, move->uuid, &domain);
 
 	outcome_set(ret, r == -ENOENT ? OUTCOME_ABSENT : OUTCOME_FAILED,
-		    "libvirt does not say how far the post-copy is");
+		    "libvirt did not report the progress of the post-copy migration");
 	switch (r < 0 ? SOURCE_UNSURE : source_stage(domain)) {
 	case SOURCE_UNSURE:
 		break;

@@ -145,14 +145,17 @@ static void judge_saved(const char *path, const char *error, struct outcome *ret
 				    (long long)(st.st_size + (1 << 20) - 1) >> 20);
 		else
 			outcome_set(ret, OUTCOME_FAILED,
-				    "the image is complete, but not durable: %s", strerror(-r));
+				    "the memory image is complete, but could not be synced to "
+				    "storage: %s", strerror(-r));
 		return;
 	}
 	if (r < 0)
 		outcome_set(ret, OUTCOME_FAILED,
-			    "the guest is gone, and its image cannot be read: %s", strerror(-r));
+			    "the VM has stopped, and its memory image cannot be read: %s",
+			    strerror(-r));
 	else
-		outcome_set(ret, OUTCOME_ABSENT, "the guest is gone, and its image is %s: %.400s",
+		outcome_set(ret, OUTCOME_ABSENT,
+			    "the VM has stopped, and its memory image is %s: %.400s",
 			    state == IMAGE_NONE ? "missing" : "incomplete", error);
 }
 
@@ -167,9 +170,8 @@ static void judge_failed(const char *path, const char *error, uint64_t free_befo
 		outcome_set(ret, OUTCOME_CANCELLED, "libvirt's job was cancelled");
 	else if (strstr(error, strerror(ENOSPC)))
 		outcome_set(ret, OUTCOME_FAILED,
-			    "no space left in %.300s: %llu MiB were free and its memory needs "
-			    "more; the "
-			    "guest is still here",
+			    "no space left in %.300s: %llu MiB were free, but the VM's memory "
+			    "needs more; the VM is still on this node",
 			    dir, (unsigned long long)(free_before >> 20));
 	else
 		outcome_set(ret, OUTCOME_FAILED, "%s", error);
@@ -277,11 +279,11 @@ static void judge_begun(virConnectPtr conn, virDomainPtr domain, const char *uui
 	virDomainJobInfo job;
 
 	if (virDomainGetJobInfo(domain, &job) < 0 || job.type != VIR_DOMAIN_JOB_NONE) {
-		outcome_set(ret, OUTCOME_TIMEOUT, "it is being saved still");
+		outcome_set(ret, OUTCOME_TIMEOUT, "the VM is still being saved");
 		return;
 	}
 	go_on(conn, uuid, path, &(struct halt){ .ours = false });
-	outcome_set(ret, OUTCOME_FAILED, "saving it before did not end it");
+	outcome_set(ret, OUTCOME_FAILED, "an earlier attempt to save the VM did not stop it");
 }
 
 void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
@@ -295,12 +297,13 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 	int r;
 
 	if (!saved_memory_path_ok(path)) {
-		outcome_set(ret, OUTCOME_REFUSED, "%.300s is no place for a saved state", path);
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "%.300s is not a valid path for saved memory", path);
 		return;
 	}
 	r = make_dirs(path);
 	if (r < 0) {
-		outcome_set(ret, OUTCOME_REFUSED, "the directory of %.300s cannot be made: %s",
+		outcome_set(ret, OUTCOME_REFUSED, "the directory of %.300s cannot be created: %s",
 			    path, strerror(-r));
 		return;
 	}
@@ -326,11 +329,12 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 		remove_partial(path);
 	} else if (r < 0) {
 		/* It may be gone, and its memory in the file: once libvirtd is back it knows. */
-		outcome_set(ret, OUTCOME_TIMEOUT, "libvirtd was lost while it saved the guest: %s",
+		outcome_set(ret, OUTCOME_TIMEOUT,
+			    "the connection to libvirtd was lost while the VM was being saved: %s",
 			    connection_error());
 	} else if (saved) {
 		outcome_set(ret, OUTCOME_TIMEOUT,
-			    "its memory is saved, but its QEMU process does not end");
+			    "the VM's memory was saved, but its QEMU process has not exited");
 	} else {
 		judge_failed(path, error, free_before, atomic_load(cancel), ret);
 		go_on(conn, uuid, path, &halt);
@@ -462,13 +466,15 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 	int r;
 
 	if (!saved_memory_path_ok(path)) {
-		outcome_set(ret, OUTCOME_REFUSED, "%.300s is no place for a saved state", path);
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "%.300s is not a valid path for saved memory", path);
 		return;
 	}
 	snprintf(consumed, sizeof(consumed), "%s.consumed", path);
 	r = guest_is_present(conn, uuid);
 	if (r == -EIO) {
-		outcome_set(ret, OUTCOME_FAILED, "whether the guest is here cannot be told: %s",
+		outcome_set(ret, OUTCOME_FAILED,
+			    "cannot determine whether the VM is on this node: %s",
 			    connection_error());
 		return;
 	}
@@ -481,7 +487,9 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 			return;
 		}
 	} else if (!was_restored(conn, uuid)) {
-		outcome_set(ret, OUTCOME_FAILED, "a copy of it is here that was not restored");
+		outcome_set(ret, OUTCOME_FAILED,
+			    "this node already has an instance of the VM that was not restored "
+			    "from saved memory");
 		return;
 	}
 	image_consume(path, consumed, ret);
@@ -525,7 +533,8 @@ void saved_memory_drop(const char *path, struct outcome *ret)
 	int r = 0;
 
 	if (!saved_memory_path_ok(path)) {
-		outcome_set(ret, OUTCOME_REFUSED, "%.300s is no place for a saved state", path);
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "%.300s is not a valid path for saved memory", path);
 		return;
 	}
 	/* In this order: a restore that is late may still rename the first to the second. */

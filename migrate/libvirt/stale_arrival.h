@@ -14,8 +14,8 @@
 
 /* Takes the domain's name. */
 #define STALE_ARRIVAL_REMEDY \
-	"a libvirtd that died has left it: remove /run/libvirt/qemu/%s.xml there, and restart " \
-	"libvirtd"
+	"a crashed libvirtd left a stale domain behind: remove /run/libvirt/qemu/%s.xml on that " \
+	"node, and restart libvirtd"
 
 /* Whether the status file of that domain is such a one. */
 bool stale_arrival_is(const char *name);

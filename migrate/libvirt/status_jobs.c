@@ -257,7 +257,7 @@ bool status_jobs_settle(const struct status_file *status, uint64_t until_ms)
 	bool has_changed = false;
 
 	if (!noted || !json_is_array(jobs) || !json_is_array(devices)) {
-		status_file_log(status, "not-asked", "its QEMU does not answer");
+		status_file_log(status, "not-asked", "its QEMU is not responding");
 		return false;
 	}
 	for (int i = 0; i < xmlXPathNodeSetGetLength(noted->nodesetval); i++) {

@@ -104,14 +104,15 @@ static int repair_jobs(const struct status_file *status, uint64_t until_ms)
 		return 0;
 	/* libvirt would kill what has that pid now, and take its owner from each image. */
 	if (qemu_process_find(status->uuid, &pid) < 0 || pid != strtol(noted, NULL, 10)) {
-		status_file_log(status, "left-alone", "its process is not the guest's any more");
+		status_file_log(status, "left-alone",
+				"the recorded PID no longer belongs to the guest");
 		return 0;
 	}
 	has_changed = status_jobs_exist(status) && status_jobs_settle(status, until_ms);
 	for (; (mirror = status_file_node(status, NULL, untyped)); has_changed = true)
 		if (!repair_mirror(status, mirror)) {
 			status_file_log(status, "left-alone",
-					"the job of a disk's mirror is not known");
+					"the block job of a disk mirror is unknown");
 			return 0;
 		}
 	if (!has_changed)

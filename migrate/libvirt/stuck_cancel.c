@@ -28,7 +28,7 @@ static void end_wait(virDomainPtr domain, const char *uuid)
 
 	if (virDomainQemuMonitorCommand(domain, go_on, &reply, 0) == 0 &&
 	    strstr(reply, "\"return\""))
-		fprintf(stderr, "migration of=%s was stuck in its cancel; ending it\n", uuid);
+		fprintf(stderr, "migration of=%s hung while being cancelled; aborting it\n", uuid);
 }
 
 void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const char *uuid)

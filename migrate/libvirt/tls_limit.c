@@ -82,13 +82,13 @@ void tls_limit_say(enum tls_limit_cause cause, bool to_older, enum outcome_code 
 		   struct outcome *ret)
 {
 	outcome_set(ret, code,
-		    "%s more than %d GiB by TLS, which can crash QEMU, because %s; or save and "
-		    "restore it (vm migrate --quick)",
+		    "%s more than %d GiB over TLS, which can crash QEMU, because %s; or save and "
+		    "restore the VM (vm migrate --quick)",
 		    cause == TLS_LIMIT_POSTCOPY ? "post-copy is not used: nothing could stop it "
 						  "from sending"
-						: "its migration may have to send",
+						: "the migration may have to send",
 		    TLS_POLICY_LIMIT_GIB,
 		    to_older ? "the destination's clusterd is older than 0.2.0: upgrade it first"
-			     : "the destination's QEMU was not seen to have clusterd's TLS policy: "
+			     : "clusterd's TLS policy was not detected in the destination's QEMU: "
 			       "check /etc/libvirt/hooks/qemu.d/clusterd there");
 }

@@ -51,7 +51,8 @@ static char *look_for_name(const struct probe_peer *peer)
 			is_right = is_of(peer, address);
 	}
 	freeaddrinfo(list);
-	return is_right ? NULL : mem_printf("leads to %s, which it does not have", address);
+	return is_right ? NULL : mem_printf("resolves to %s, which is not an address of that node",
+					    address);
 }
 
 static bool is_called(const char *host, const char *name)
@@ -79,7 +80,7 @@ static char *look_for_address(const struct inquiry *inquiry)
 		return NULL;
 	for (size_t i = 0; i < inquiry->n; i++)
 		if (i != inquiry->about && is_called(host, inquiry->peers[i].name))
-			return mem_printf("its address %s has the name %s", peer->addresses[0],
+			return mem_printf("its address %s resolves to %s", peer->addresses[0],
 					  host);
 	return NULL;
 }

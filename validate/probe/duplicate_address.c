@@ -117,7 +117,7 @@ static void arp_receive(const struct ifaddrs *cards, struct own *own, struct fin
 		own->is_told = true;
 		inet_ntop(AF_INET, &own->address, address, sizeof(address));
 		findings_add(findings, "twin", address,
-			     "%02x:%02x:%02x:%02x:%02x:%02x on %s has it, too", mac[0], mac[1],
+			     "also used by %02x:%02x:%02x:%02x:%02x:%02x on %s", mac[0], mac[1],
 			     mac[2], mac[3], mac[4], mac[5], own->card);
 	}
 }
@@ -169,7 +169,7 @@ static void find_v6(const char *root, struct findings *findings)
 		for (size_t i = 0; i < sizeof(raw); i++)
 			sscanf(digits + 2 * i, "%2hhx", &raw.s6_addr[i]);
 		inet_ntop(AF_INET6, &raw, address, sizeof(address));
-		findings_add(findings, "twin", address, "another machine on %s has it, too", card);
+		findings_add(findings, "twin", address, "also used by another machine on %s", card);
 	}
 }
 

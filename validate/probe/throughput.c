@@ -197,8 +197,8 @@ static void speed_measure(const char *name, const union address *to, struct find
 	int fd = receiver_connect(to);
 
 	if (fd < 0) {
-		findings_add(findings, "speed", name, "not measured, %s at TCP %u",
-			     fd == -ECONNREFUSED ? "nobody listened" : "no answer", port);
+		findings_add(findings, "speed", name, "not measured, %s on TCP port %u",
+			     fd == -ECONNREFUSED ? "connection refused" : "no answer", port);
 		return;
 	}
 	if (send_all(fd, &count))
@@ -236,7 +236,8 @@ void probe_speed(const struct probe_place *place, const struct probe_peer *next,
 	if (!memory || !address_read(memory->address, &to))
 		return;
 	if (is_of_guests(place->root, memory, port)) {
-		findings_add(findings, "speed", next->name, "not measured, VMs use TCP %u", port);
+		findings_add(findings, "speed", next->name,
+			     "not measured, VMs use TCP port %u", port);
 		return;
 	}
 	set_port(&to, port);

@@ -76,13 +76,13 @@ static const char *qcow2_obstacle(const char *path, uint64_t *ret_size)
 	if (!qcow2_read(fd, QCOW2_NEED_FEATURES, &start))
 		return "cannot be read as a qcow2 image";
 	if (start.backing_at)
-		return "has a backing file: make it one image first (virsh blockpull)";
+		return "has a backing file: flatten the image first (virsh blockpull)";
 	if (start.snapshots)
 		return "has internal snapshots, which would be lost: delete them first";
 	if (start.encryption)
-		return "is encrypted, and such an image is not copied";
+		return "is encrypted, and encrypted images cannot be copied";
 	if (start.incompatible & QCOW2_HAS_DATA_FILE)
-		return "keeps its data in a second file, and such an image is not copied";
+		return "has an external data file, and such images cannot be copied";
 	*ret_size = start.size;
 	return NULL;
 }
@@ -100,7 +100,8 @@ int disk_copy_measure(Wire__CarriedDisk *disk, struct buf *why)
 	disk->gid = st.st_gid;
 	disk->mode = st.st_mode & 0666;
 	if (!S_ISREG(st.st_mode)) {
-		obstacle = "is a link or a device: only a file that its definition names is copied";
+		obstacle = "is a link or a device: only regular files named directly in the "
+			   "definition can be copied";
 	} else if (strcmp(disk->format, "qcow2") == 0) {
 		obstacle = qcow2_obstacle(disk->file, &disk->size);
 		/* The copy has tables for all clusters, and the guest goes on writing. */
@@ -122,7 +123,7 @@ int disk_copy_tag(const struct disk_copy *copy, struct buf *why)
 		int r;
 
 		if (link(disk->file, tag) < 0 && errno != EEXIST)
-			return say_error(why, "given a second name", disk->file, -errno);
+			return say_error(why, "hard-linked", disk->file, -errno);
 		r = sync_directory(disk, why);
 		if (r < 0)
 			return r;
@@ -134,8 +135,9 @@ int disk_copy_tag(const struct disk_copy *copy, struct buf *why)
 
 static int say_taken(const Wire__CarriedDisk *disk, struct buf *why)
 {
-	buf_printf(why, "%s exists already, and is never overwritten: choose another node, or move "
-		   "that file away unless a mount makes it the VM's own disk", disk->file);
+	buf_printf(why, "%s already exists and will not be overwritten: choose another node, or "
+		   "move that file away, unless it is the VM's own disk seen through a mount",
+		   disk->file);
 	return -EEXIST;
 }
 
@@ -168,15 +170,16 @@ static int check_place(const struct disk_copy *copy, size_t at, struct buf *why)
 	if (stat(directory, &st) < 0 || statvfs(directory, &fs) < 0) {
 		if (errno != ENOENT)
 			return say_error(why, "read", directory, -errno);
-		buf_printf(why, "there is no directory %s for disk %s: make it, or mount what "
-			   "belongs there", directory, disk->target);
+		buf_printf(why, "the directory %s for disk %s does not exist: create it, or mount "
+			   "its file system", directory, disk->target);
 		return -ENOENT;
 	}
 	needed = room_needed(copy->carry, st.st_dev);
 	available = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (needed <= available)
 		return 0;
-	buf_printf(why, "%s has %s free, and the copy needs %s: make room, or choose another node",
+	buf_printf(why,
+		   "%s has %s free, but the copy needs %s: free up space, or choose another node",
 		   directory, text_format_bytes(has, available), text_format_bytes(needs, needed));
 	return -ENOSPC;
 }
@@ -206,8 +209,9 @@ static int create_image(const Wire__CarriedDisk *disk, const char *tag, struct b
 		return say_error(why, "run", "qemu-img", r);
 	if (result.exited && result.status == 0)
 		return 0;
-	buf_printf(why, "%s cannot be made: %s", disk->file,
-		   result.timed_out ? "qemu-img did not end in a minute" : buf_str(&result.errors));
+	buf_printf(why, "%s cannot be created: %s", disk->file,
+		   result.timed_out ? "qemu-img did not finish within a minute"
+				    : buf_str(&result.errors));
 	return -EIO;
 }
 
@@ -225,7 +229,7 @@ static int make_file(const struct disk_copy *copy, size_t at, struct buf *why)
 	if (r < 0)
 		return r;
 	if (lchown(tag, disk->uid, disk->gid) < 0 || chmod(tag, disk->mode & 0666) < 0)
-		return say_error(why, "given its owner", disk->file, -errno);
+		return say_error(why, "given its owner and mode", disk->file, -errno);
 	r = file_sync(tag);
 	if (r == 0 && link(tag, disk->file) < 0)
 		r = -errno;
@@ -291,7 +295,7 @@ static int drop_file(const struct disk_copy *copy, size_t at, struct buf *said)
 	if (r < 0)
 		return say_error(said, "read", disk->file, r);
 	if (r == 1 && copy->carry->keeps_both) {
-		done = "is kept, since it may have been used: delete it if it was not";
+		done = "was kept, because it may have been used: delete it if it was not";
 	} else if (r == 1) {
 		r = is_locked(disk->file) ? say_error(said, "deleted", disk->file, -EBUSY)
 					  : remove_name(disk->file, disk, said);
@@ -299,8 +303,9 @@ static int drop_file(const struct disk_copy *copy, size_t at, struct buf *said)
 			return r;
 		done = "was deleted";
 	} else if (copy->is_source) {
-		done = access(disk->file, F_OK) == 0 ? "is kept, since it is another file by now"
-						     : "is not there any more";
+		done = access(disk->file, F_OK) == 0 ? "was kept, because it is now a different "
+						       "file"
+						     : "no longer exists";
 	}
 	if (done)
 		buf_printf(said, "%s%s %s", said->len ? "; " : "", disk->file, done);

@@ -18,15 +18,17 @@
 static const char *definition_obstacle(const Wire__Disk *disk, const char *const *shared, size_t n)
 {
 	if (strcmp(disk->kind, "block") == 0)
-		return "is a block device, and only files are copied";
+		return "is a block device, and only files can be copied";
 	if (strcmp(disk->kind, "file") != 0)
-		return "is named by a pool of libvirt: name it by its path (clusterctl vm edit)";
+		return "is specified through a libvirt pool: specify it by its path (clusterctl vm "
+		       "edit)";
 	if (disk->n_chain)
-		return "has a backing file: make it one image first (virsh blockpull)";
+		return "has a backing file: flatten the image first (virsh blockpull)";
 	if (disk->shareable)
-		return "is shareable, and other guests would go on writing the old copy";
+		return "is shareable, and other guests would keep writing to the old copy";
 	if (domain_path_on_volume(disk->source, shared, n, NULL))
-		return "is reached by a link on a volume: name its real path (clusterctl vm edit)";
+		return "is reached through a symbolic link on a volume: use its real path "
+		       "(clusterctl vm edit)";
 	return strlen(disk->source) > WIRE_STRING_MAX ? "has a path of more than 255 bytes" : NULL;
 }
 
@@ -45,14 +47,14 @@ static int measure_disk(virDomainPtr domain, const Wire__Disk *disk, Wire__Carry
 	if (r < 0)
 		return r;
 	if (virDomainGetBlockInfo(domain, disk->target, &info, 0) < 0) {
-		buf_printf(why, "libvirt does not tell the size of disk %s: %s", disk->target,
+		buf_printf(why, "libvirt did not report the size of disk %s: %s", disk->target,
 			   connection_error());
 		return -EIO;
 	}
 	if (info.capacity == carried->size)
 		return 0;
-	buf_printf(why, "disk %s (%s) has another size than the guest sees, as an encrypted image "
-		   "has, and such a file is not copied", disk->target, disk->source);
+	buf_printf(why, "disk %s (%s) cannot be copied, because its size differs from what the "
+		   "guest sees; it may be encrypted", disk->target, disk->source);
 	return -EOPNOTSUPP;
 }
 
@@ -70,7 +72,7 @@ static int measure_guest(virConnectPtr conn, const char *uuid, const char *const
 		xml = virDomainGetXMLDesc(domain, 0);
 	if (!xml ||
 	    domain_essence_read(xml, strlen(xml), NULL, &live, unread, sizeof(unread)) < 0) {
-		buf_printf(why, "its definition cannot be read: %s",
+		buf_printf(why, "the VM's definition cannot be read: %s",
 			   xml ? unread : connection_error());
 		return -EIO;
 	}
@@ -113,10 +115,10 @@ bool vm_carry_begin(struct request *request, virConnectPtr conn, struct outcome 
 			      ask->n_shared_paths, now, &why);
 
 	if (r == 0 && !are_same_disks(now, ask->carry))
-		buf_append_str(&why, "they have changed since the migration began; try again");
+		buf_append_str(&why, "they have changed since the migration started; try again");
 	else if (r == 0 && disk_copy_tag(&copy, &why) == 0)
 		return true;
-	outcome_set(ret, OUTCOME_REFUSED, "its disks cannot move: %s", buf_str(&why));
+	outcome_set(ret, OUTCOME_REFUSED, "the VM's disks cannot be moved: %s", buf_str(&why));
 	return false;
 }
 
@@ -172,10 +174,10 @@ static int do_work(struct request *request, struct libvirt_connection *link,
 	case WIRE__DOM_CARRY__WORK__DROP:
 		if (ask->carry->keeps_both || qemu_process_find(copy.uuid, &pid) == -ESRCH)
 			return disk_copy_drop(&copy, said);
-		buf_append_str(said, "a process of the guest may still use it");
+		buf_append_str(said, "a process of the guest may still be using the file");
 		return -EBUSY;
 	default:
-		buf_append_str(said, "the agent does not know this work");
+		buf_append_str(said, "the agent does not support this step");
 		return -EINVAL;
 	}
 }
@@ -187,10 +189,10 @@ void vm_do_carry(struct request *request, struct libvirt_connection *link)
 	int r = -EBUSY;
 
 	if (!request->body->carry->carry) {
-		buf_append_str(&said, "the request names no disks");
+		buf_append_str(&said, "the request specifies no disks");
 	} else if (atomic_exchange(&request->guest->in_carry, true)) {
 		/* Work that has outlived its deadline must not make a file after its deletion. */
-		buf_append_str(&said, "earlier work on its files has not ended");
+		buf_append_str(&said, "an earlier job on the VM's files has not finished");
 	} else {
 		r = do_work(request, link, reply, &said);
 		atomic_store(&request->guest->in_carry, false);

@@ -139,7 +139,8 @@ bool drives_eject_gone(virConnectPtr conn, const Wire__AgentRequest *request, st
 		    drives_store_drive(domain, live, item->target, true))
 			continue;
 		outcome_set(ret, OUTCOME_REFUSED,
-			    "its CD image %.200s is missing, and drive %s cannot be emptied: %s",
+			    "the CD image %.200s is missing, and cannot be ejected from drive %s: "
+			    "%s",
 			    item->name, item->target, connection_error());
 		return false;
 	}
@@ -207,7 +208,7 @@ bool drives_change(virConnectPtr conn, const Wire__AgentRequest *request, const 
 		return true;
 	if (strstr(connection_error(), "tray"))
 		outcome_set(ret, OUTCOME_FAILED,
-			    "the guest keeps the tray of drive %s locked: unmount the CD in the "
+			    "the guest has locked the tray of drive %s: unmount the CD in the "
 			    "guest, or use clusterctl vm cd %s %s with --force", wanted->target,
 			    *wanted->source ? "insert" : "eject", request->domain->name);
 	else

@@ -33,7 +33,7 @@ void new_disk_plug(struct request *request, struct libvirt_connection *link, vir
 	if (chain->n == 1 && connection_domain(conn, request->guest->uuid, &domain) == 0)
 		r = image_owner_enter(link, domain, chain->disks[0], request->body);
 	if (r < 0) {
-		outcome_set(ret, OUTCOME_FAILED, "the owner of the image cannot be noted: %s",
+		outcome_set(ret, OUTCOME_FAILED, "the owner of the image cannot be recorded: %s",
 			    connection_error());
 		return;
 	}

@@ -55,7 +55,8 @@ static bool run_bridge(const struct buf *orders, const char *tap, char *ret_why,
 	if (r == 0 && result.exited && result.status == 0)
 		return true;
 	said = r < 0 ? strerror(-r) : result.timed_out ? "no answer" : buf_str(&result.errors);
-	snprintf(ret_why, why_size, "the VLAN of %s cannot be set by bridge(8) of iproute2: %.*s",
+	snprintf(ret_why, why_size,
+		 "the VLAN of %s cannot be set with bridge(8) from iproute2: %.*s",
 		 tap, (int)strcspn(said, "\n"), said);
 	return false;
 }
@@ -67,7 +68,8 @@ bool tap_vlan_set(const char *tap, uint32_t vlan, char *ret_why, size_t why_size
 
 	/* The name becomes a part of a path and of orders. */
 	if (!text_valid_name(tap, 15)) {
-		snprintf(ret_why, why_size, "a card in a VLAN needs a tap with a plain name");
+		snprintf(ret_why, why_size,
+			 "a network card in a VLAN needs a tap device with a plain name");
 		return false;
 	}
 	if (!tap_vlan_bridge_filters(bridge)) {

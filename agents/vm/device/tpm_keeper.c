@@ -230,14 +230,15 @@ static int keeper_explain(int error, const char *directory, char *ret_why, size_
 {
 	if (error == -ENODATA)
 		snprintf(ret_why, why_size,
-			 "%.300s has no copy of its TPM, and it ran on another node last: it waits "
-			 "for that node, for here it would get an empty TPM", directory);
+			 "%.300s has no copy of the TPM state, and the VM last ran on another "
+			 "node: it waits for that node, because here it would get an empty TPM",
+			 directory);
 	else if (error == -EBADMSG)
 		snprintf(ret_why, why_size,
-			 "the latest copy of its TPM in %.300s is damaged: put it back from a "
-			 "backup, or remove it to use the one before", directory);
+			 "the latest copy of the TPM state in %.300s is damaged: restore it from a "
+			 "backup, or remove it to use the previous copy", directory);
 	else if (error < 0)
-		snprintf(ret_why, why_size, "the state of its TPM cannot be kept in %.300s: %s",
+		snprintf(ret_why, why_size, "the TPM state cannot be stored in %.300s: %s",
 			 directory, strerror(-error));
 	return error;
 }
@@ -337,7 +338,7 @@ void tpm_keeper_each_behind(void (*tell)(void *context, const char *uuid, const 
 
 		if (behind_ms && clock_ms() >= behind_ms + SETTLE_MS)
 			tell(context, keeper->uuid,
-			     error ? strerror(-error) : "the volume does not answer");
+			     error ? strerror(-error) : "the volume is not responding");
 	}
 	pthread_mutex_unlock(&keepers_lock);
 }

@@ -46,7 +46,7 @@ static bool nic_look(const struct update *update, struct hardware **ret_live,
 	char why[DOMAIN_WHY_SIZE];
 
 	if (!xml)
-		return update_failed(update, "libvirt does not say what it has");
+		return update_failed(update, "libvirt did not report the VM's devices");
 	if (domain_edit_read(xml, strlen(xml), ret_live, why, sizeof(why)) < 0)
 		return update_refused(update, why);
 	return domain_nic_read(*ret_live, update->device, ret) ||
@@ -82,7 +82,7 @@ static bool nic_tell_libvirt(const struct update *update, const struct nic_setti
 	domain_edit_find(live, WIRE__DOM_CHANGE__KIND__NIC, update->device, &xml);
 	return virDomainUpdateDeviceFlags(update->domain, buf_str(&xml), VIR_DOMAIN_AFFECT_LIVE) ==
 		       0 ||
-	       update_failed(update, "its network card cannot be changed while it runs");
+	       update_failed(update, "the network card cannot be changed while the VM is running");
 }
 
 /* The tap comes first: a repeat learns from the metadata that a VLAN is still to be left. */
@@ -105,7 +105,7 @@ static bool nic_enter_vlan(const struct update *update, uint32_t vlan)
 		element = mem_printf("<vlans cards='%s'/>", domain_nic_vlans(live));
 	return virDomainSetMetadata(update->domain, VIR_DOMAIN_METADATA_ELEMENT, element,
 				    VLANS_PREFIX, VLANS_NAMESPACE, VIR_DOMAIN_AFFECT_LIVE) == 0 ||
-	       update_failed(update, "its VLAN cannot be noted in its definition");
+	       update_failed(update, "the VLAN cannot be recorded in the VM's definition");
 }
 
 /*
@@ -189,7 +189,7 @@ static void disk_limit(const struct update *update, const Wire__DomChange *chang
 		add_limit(&params, &n, &room, "iops", limits.iops);
 	if (virDomainSetBlockIoTune(update->domain, update->device, params, n,
 				    VIR_DOMAIN_AFFECT_LIVE) < 0)
-		update_failed(update, "the limits of its disk cannot be changed while it runs");
+		update_failed(update, "the disk limits cannot be changed while the VM is running");
 	virTypedParamsFree(params, n);
 }
 
@@ -212,13 +212,13 @@ static void disk_grow(const struct update *update, uint64_t bytes)
 	virDomainBlockInfo info;
 
 	if (virDomainGetBlockInfo(update->domain, update->device, &info, 0) < 0)
-		update_failed(update, "libvirt does not say how large its disk is");
+		update_failed(update, "libvirt did not report the size of the disk");
 	else if (info.capacity > bytes)
 		outcome_set(update->outcome, OUTCOME_FAILED,
-			    "its disk %s has %s, and cannot shrink", update->device,
+			    "disk %s is already %s, and cannot be shrunk", update->device,
 			    text_format_bytes(size, info.capacity));
 	else if (disk_resize(update, bytes) < 0)
-		update_failed(update, "its disk cannot grow");
+		update_failed(update, "the disk cannot be enlarged");
 }
 
 /* ---------------------------------------------------------------- any of them */
@@ -231,7 +231,7 @@ void device_update(virConnectPtr conn, const char *uuid, const Wire__DomChange *
 
 	outcome_set(ret, OUTCOME_OK, "%s", "");
 	if (connection_domain(conn, uuid, &domain) < 0) {
-		update_failed(&update, "libvirt does not say how it is");
+		update_failed(&update, "libvirt did not report the VM's state");
 		return;
 	}
 	update.domain = domain;

@@ -158,7 +158,7 @@ static bool turn_without_job(struct copy *copy)
 
 	if (on_copy < 0) {
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT,
-			    "QEMU does not say which image its disk %s is on", copy->move->target);
+			    "QEMU did not report which image disk %s is using", copy->move->target);
 		return false;
 	}
 	if (on_copy) {
@@ -168,11 +168,12 @@ static bool turn_without_job(struct copy *copy)
 	if (libvirt_names(work, copy->move->to))
 		outcome_set(&copy->end, OUTCOME_HOPELESS, "%s", "");
 	else if (copy->has_job || !disk || strcmp(disk->source, copy->move->from) != 0)
-		outcome_set(&copy->end, OUTCOME_REFUSED, "other tools work on the disk");
+		outcome_set(&copy->end, OUTCOME_REFUSED,
+			    "another tool has a job running on the disk");
 	else if (copy->kept->begun && !copy_is_ending(copy))
 		outcome_set(&copy->end, OUTCOME_REFUSED,
-			    "QEMU has ended the copy: a volume may be full or failing, or another "
-			    "tool has ended it");
+			    "QEMU aborted the copy: a volume may be full or failing, or another "
+			    "tool cancelled the job");
 	if (!copy_is_ending(copy)) {
 		begin_copy(copy);
 		return true;
@@ -204,7 +205,8 @@ static void watch_copy(struct copy *copy)
 			*kept = (struct vm_disk_job){ .op = kept->op, .is_synchronous = true };
 	} else if (clock_ms() >= kept->done_ms + STUCK_MS) {
 		outcome_set(&copy->end, OUTCOME_REFUSED,
-			    "nothing was copied for %d minutes: a volume hangs", STUCK_MS / 60000);
+			    "nothing was copied for %d minutes: a volume is not responding",
+			    STUCK_MS / 60000);
 	}
 }
 
@@ -229,7 +231,7 @@ static bool drive_copy(struct copy *copy, enum disk_mirror mirror)
 	/* A libvirtd that died as the job began has not noted the new image. */
 	if (mirror == DISK_MIRROR_NONE)
 		outcome_set(&copy->end, OUTCOME_REFUSED,
-			    "libvirtd was restarted as the copy began; repeat the command");
+			    "libvirtd was restarted just as the copy started; repeat the command");
 	if (mirror == DISK_MIRROR_ENDS)
 		return false;
 	if (copy_is_ending(copy))

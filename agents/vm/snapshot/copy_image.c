@@ -38,7 +38,8 @@ static int check_device_size(const char *path, uint64_t bytes, char *ret_why, si
 		return refuse_path(path, r, ret_why, size);
 	if ((uint64_t)length == bytes)
 		return 0;
-	snprintf(ret_why, size, "it has %" PRIu64 " bytes, and %.300s has %" PRIu64, bytes, path,
+	snprintf(ret_why, size,
+		 "the disk has %" PRIu64 " bytes, but %.300s has %" PRIu64, bytes, path,
 		 (uint64_t)length);
 	return -EINVAL;
 }
@@ -75,7 +76,7 @@ int copy_image_prepare(const Wire__DiskMove *move, const Wire__Disk *disk, uint6
 		return refuse_path(disk->source, r, ret_why, size);
 	if (space.snapshots) {
 		snprintf(ret_why, size,
-			 "other tools have kept %" PRIu32 " snapshots inside the image, which a "
+			 "the image has %" PRIu32 " internal snapshots from other tools, which a "
 			 "copy would lose: stop the VM, and delete them with qemu-img snapshot",
 			 space.snapshots);
 		return -ENOTEMPTY;
@@ -104,7 +105,8 @@ bool copy_image_fills_volume(const Wire__DiskMove *move, char *ret_why, size_t s
 	if (move->to_device || layer_file_room(move->to, &room) < 0 ||
 	    room.free >= room.total / 100 * LAST_PERCENT)
 		return false;
-	snprintf(ret_why, size, "the volume of the copy has less than %d %% left: make room first",
+	snprintf(ret_why, size,
+		 "the destination volume has less than %d %% free: free up space first",
 		 LAST_PERCENT);
 	return true;
 }

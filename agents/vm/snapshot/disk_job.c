@@ -28,7 +28,7 @@ bool snapshot_work_may_mirror(const struct snapshot_work *work, struct outcome *
 	    !mirror_fault_threatens(work->domain, work->request->guest->uuid, why, sizeof(why)))
 		return true;
 	outcome_set(ret_end, OUTCOME_REFUSED,
-		    "%s; or repeat this while it is paused or stopped", why);
+		    "%s; or try again while the VM is paused or stopped", why);
 	return false;
 }
 

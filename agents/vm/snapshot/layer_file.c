@@ -132,7 +132,7 @@ int layer_file_make(const Wire__SnapshotLayer *layer, uint64_t backup, char *ret
 			r = publish_image(draft, layer->top, &below);
 	}
 	if (r < 0)
-		snprintf(ret_why, size, "no image can be made above %.200s: %.300s", layer->below,
+		snprintf(ret_why, size, "cannot create an overlay on %.200s: %.300s", layer->below,
 			 *why ? why : strerror(-r));
 	return r;
 }
@@ -191,7 +191,7 @@ int layer_file_make_empty(const char *path, const char *format, uint64_t bytes,
 			r = publish_image(draft, path, &st);
 	}
 	if (r < 0)
-		snprintf(ret_why, size, "%.200s cannot be made: %.300s", path,
+		snprintf(ret_why, size, "%.200s cannot be created: %.300s", path,
 			 *why ? why : strerror(-r));
 	return r;
 }

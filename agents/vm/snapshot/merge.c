@@ -91,7 +91,7 @@ static void finish_merge(struct merge *merge, const char *above)
 					     work->request->body->domain->generation);
 	if (r != 0)
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%.300s: %s", merge->layer->top,
-			    r > 0 ? "QEMU has it open still" : strerror(-r));
+			    r > 0 ? "QEMU still has the file open" : strerror(-r));
 	else if (snapshot_work_resume(work))
 		outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
 }
@@ -111,9 +111,9 @@ static void leave_merge(struct merge *merge, const struct outcome *outcome)
 static bool is_still_on_top(struct merge *merge)
 {
 	static const struct outcome lost = {
-		OUTCOME_REFUSED, "libvirt has lost track of the image that it writes. Nothing is "
-				 "lost, but it must be stopped and started before it is moved, "
-				 "saved or changed"
+		OUTCOME_REFUSED, "libvirt has lost track of the image that the VM writes to. No "
+			"data is lost, but stop and start the VM before you migrate, save or "
+			"change it"
 	};
 	struct snapshot_work *work = merge->work;
 	uint64_t generation = work->request->body->domain->generation;
@@ -127,8 +127,9 @@ static bool is_still_on_top(struct merge *merge)
 	if (on_top == 1)
 		return true;
 	if (on_top < 0 || active_image_is(work->domain, merge->layer->below) != 1) {
-		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "QEMU does not say which image its "
-			    "disk %s is on", merge->layer->target);
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT,
+			    "QEMU did not report which image disk %s is using",
+			    merge->layer->target);
 		return false;
 	}
 	r = file_sync(merge->layer->below);
@@ -186,7 +187,7 @@ static bool merge_may_write(struct merge *merge, const char *above)
 		r = apparmor_drop_denial("", uuid, above);
 	if (r < 0)
 		outcome_set(&merge->end, OUTCOME_REFUSED,
-			    "its rules in /etc/apparmor.d/libvirt cannot be changed: %s",
+			    "the VM's rules in /etc/apparmor.d/libvirt cannot be changed: %s",
 			    strerror(-r));
 	return r == 0;
 }
@@ -233,9 +234,9 @@ static void watch_pace(struct merge *merge)
 	else
 		outcome_set(
 			&merge->end, OUTCOME_REFUSED,
-			"the guest writes faster than its disk %s is merged, and would have to "
-			"be paused for %s or more: raise its downtime, or repeat this when it is "
-			"quiet or stopped",
+			"the guest writes faster than disk %s can be merged, and would have to be "
+			"paused for %s or more: raise its downtime setting, or try again when it "
+			"is idle or stopped",
 			merge->layer->target, text_format_ms(need, need_ms));
 }
 
@@ -277,7 +278,7 @@ static bool drive_job(struct merge *merge, enum disk_mirror mirror)
 	if (!merge_is_ending(merge) && snapshot_work_is_stopped_by_disk(work) &&
 	    !merge->kept->was_stopped)
 		outcome_set(&merge->end, OUTCOME_REFUSED,
-			    "an error of a disk has paused the guest");
+			    "the guest was paused by a disk error");
 	if (merge_is_ending(merge))
 		return virDomainBlockJobAbort(work->domain, merge->layer->target, 0) == 0;
 	if (mirror == DISK_MIRROR_READY) {
@@ -309,16 +310,18 @@ static bool merge_turn(struct merge *merge, uint64_t look_ms)
 	if (above_top && !*above_top && !merge->has_job && !is_still_on_top(merge))
 		return false;
 	if (!disk)
-		outcome_set(&merge->end, OUTCOME_REFUSED, "its disk %s has left the running guest: "
-			    "stop and start the VM, which brings it back", merge->layer->target);
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "disk %s was detached from the running guest: stop and start the VM to "
+			    "reattach it", merge->layer->target);
 	else if (!above_below || strcmp(above_below, merge->layer->top) != 0 ||
 		 (merge->has_job && !is_ours))
-		outcome_set(&merge->end, OUTCOME_REFUSED, "other tools work on its disk %s",
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "another tool has a job running on disk %s",
 			    merge->layer->target);
 	else if (!is_ours && merge->kept->begun && !merge_is_ending(merge))
 		outcome_set(&merge->end, OUTCOME_REFUSED,
-			    "QEMU has ended the merge of its disk %s: the volume may be full or "
-			    "failing, or another tool has ended it", merge->layer->target);
+			    "QEMU aborted the merge of disk %s: the volume may be full or failing, "
+			    "or another tool cancelled the job", merge->layer->target);
 	if (!is_ours && merge_is_ending(merge)) {
 		leave_merge(merge, &merge->end);
 		return false;
@@ -386,7 +389,8 @@ static void check_layer(struct merge *merge)
 					merge->layer->top);
 
 	if (merge->has_job)
-		outcome_set(&merge->end, OUTCOME_REFUSED, "other tools work on its disk %s",
+		outcome_set(&merge->end, OUTCOME_REFUSED,
+			    "another tool has a job running on disk %s",
 			    merge->layer->target);
 	else if (*above || snapshot_work_may_mirror(merge->work, &merge->end))
 		merge_may_write(merge, above);
@@ -405,8 +409,9 @@ void snapshot_check_merge(struct snapshot_work *work)
 			return;
 		r = layer_is_as_recorded(&merge);
 		if (r < 0)
-			outcome_set(&work->outcome, OUTCOME_TIMEOUT, "QEMU does not say which "
-				    "image its disk %s is on", merge.layer->target);
+			outcome_set(&work->outcome, OUTCOME_TIMEOUT,
+				    "QEMU did not report which image disk %s is using",
+				    merge.layer->target);
 		else if (r == 0)
 			outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
 		if (r <= 0)

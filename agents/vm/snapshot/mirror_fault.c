@@ -27,7 +27,7 @@ bool mirror_fault_threatens(virDomainPtr domain, const char *uuid, char *ret_why
 		return false;
 	snprintf(ret_why, size,
 		 "the guest runs in QEMU %lu.%lu.%lu, which can lose writes when it copies a disk: "
-		 "install 10.0.9, 10.1.5, 10.2.2 or a later release, and start the VM anew",
+		 "install 10.0.9, 10.1.5, 10.2.2 or a later release, then stop and start the VM",
 		 version / 1000000, version / 1000 % 1000, version % 1000);
 	return true;
 }

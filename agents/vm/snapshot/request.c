@@ -54,7 +54,7 @@ bool snapshot_work_look(struct snapshot_work *work)
 	work->has_guest_agent = domain_guest_channel(xml) == GUEST_CHANNEL_OPEN;
 	if (work->state != VIR_DOMAIN_SHUTOFF && !is_overtaken(work->request))
 		return true;
-	outcome_set(&work->outcome, OUTCOME_ABSENT, "it has ended");
+	outcome_set(&work->outcome, OUTCOME_ABSENT, "the VM has stopped");
 	return false;
 }
 
@@ -78,7 +78,7 @@ bool snapshot_work_resume(struct snapshot_work *work)
 	    snapshot_work_is_stopped_by_disk(work) || work->reason == VIR_DOMAIN_PAUSED_WATCHDOG ||
 	    work->reason == VIR_DOMAIN_PAUSED_CRASHED || virDomainResume(work->domain) == 0)
 		return true;
-	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "it cannot be resumed: %s",
+	outcome_set(&work->outcome, OUTCOME_TIMEOUT, "the VM cannot be resumed: %s",
 		    connection_error());
 	return false;
 }
@@ -92,14 +92,15 @@ static void snapshot_tidy(struct snapshot_work *work)
 
 		/* The files stay on record, and its next start deletes them. */
 		if (r == -ESRCH || r == -ENOENT) {
-			outcome_set(&work->outcome, OUTCOME_TIMEOUT, "its QEMU has ended");
+			outcome_set(&work->outcome, OUTCOME_TIMEOUT,
+				    "the VM's QEMU process has exited");
 			return;
 		}
 		if (r == 0)
 			r = layer_file_delete(path);
 		if (r != 0)
 			outcome_set(&work->outcome, OUTCOME_OK, "%.400s: %s", path,
-				    r > 0 ? "QEMU has it open" : strerror(-r));
+				    r > 0 ? "QEMU has the file open" : strerror(-r));
 	}
 }
 
@@ -114,7 +115,7 @@ static void snapshot_run_step(struct snapshot_work *work)
 	else if (order->move)
 		snapshot_copy(work);
 	else if (!order->snapshot || !order->snapshot->n_layers)
-		outcome_set(&work->outcome, OUTCOME_FAILED, "the request names no disk");
+		outcome_set(&work->outcome, OUTCOME_FAILED, "the request specifies no disk");
 	else if (order->step == STEP(MAKE))
 		snapshot_make(work);
 	else if (order->step == STEP(SWITCH))
@@ -141,8 +142,8 @@ static void snapshot_without_domain(struct snapshot_work *work, int error)
 		outcome_set(&work->outcome, OUTCOME_OK, "%s", "");
 	else if (is_forgotten && merges)
 		outcome_set(&work->outcome, OUTCOME_REFUSED,
-			    "libvirt has forgotten the guest, which may stand still. Nothing is "
-			    "lost: stop it with --force, and start it");
+			    "libvirt has lost track of the VM, which may be paused. No data is "
+			    "lost: stop the VM with --force, and start it again");
 	else
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", connection_error());
 }
@@ -178,7 +179,7 @@ void vm_do_snapshot(struct request *request, struct libvirt_connection *link)
 
 	if (atomic_exchange(&request->guest->in_snapshot, true)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT,
-			       "the step before has not come back", NULL);
+			       "the previous step has not finished", NULL);
 		return;
 	}
 	if (agent_connect(request->agent, link, &conn, why) < 0)

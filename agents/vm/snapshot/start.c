@@ -55,7 +55,7 @@ static int make_reverted(const Wire__VmSnapshot *snapshot, const char *xml, char
 	    access(snapshot->layers[snapshot->n_layers - 1]->top, F_OK) < 0)
 		r = errno == ENOENT ? layer_file_copy(snapshot->variables, variables) : -errno;
 	if (r < 0)
-		snprintf(ret_why, size, "its variables of UEFI cannot be copied from %.300s: %s",
+		snprintf(ret_why, size, "the UEFI variables cannot be copied from %.300s: %s",
 			 snapshot->variables, strerror(-r));
 	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
 		r = layer_file_make(snapshot->layers[i], 0, ret_why, size);
@@ -75,8 +75,9 @@ static Wire__AgentReply__Code check_mark(const Wire__VmSnapshot *snapshot,
 	}
 	if (mark == LAYER_MARKED_BY_OTHER) {
 		snprintf(ret_text, size,
-			 "%.300s is marked as merged, but not by its last run, so it is unknown "
-			 "which image is the newer one: see doc/vm-snapshots.md", layer->top);
+			 "%.300s is marked as merged, but the mark is not from the VM's last run, "
+			 "so it is unknown which image is newer: see doc/vm-snapshots.md",
+			 layer->top);
 		return CODE(REFUSED);
 	}
 	snprintf(ret_text, size, "%s", layer->target);
@@ -161,7 +162,8 @@ bool snapshot_before_restore(virConnectPtr conn, const Wire__DomRestore *restore
 	xml = saved ? define_on_tops(saved, snapshot) : NULL;
 	if (!xml) {
 		outcome_set(ret, OUTCOME_FAILED, "the memory of the snapshot %s cannot be used: %s",
-			    snapshot->name, saved ? "it has other disks" : connection_error());
+			    snapshot->name, saved ? "it was saved with different disks"
+						  : connection_error());
 		return false;
 	}
 	ret->code = OUTCOME_FAILED;

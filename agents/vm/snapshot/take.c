@@ -45,7 +45,8 @@ static bool has_foreign_job(const struct snapshot_work *work)
 }
 
 static const char foreign_job[] =
-	"another tool has a job on it, such as a backup: try again after that";
+	"another tool has a job running on the VM, such as a backup: try again when it has "
+	"finished";
 
 static enum outcome_code refusal_code(const struct snapshot_work *work)
 {
@@ -118,7 +119,7 @@ void snapshot_make(struct snapshot_work *work)
 		return;
 	if (count_disks_on(work, false) != snapshot->n_layers) {
 		outcome_set(&work->outcome, OUTCOME_REFUSED,
-			    "other tools have just changed its disks: try again");
+			    "another tool has just changed the VM's disks: try again");
 		return;
 	}
 	if (has_foreign_job(work)) {
@@ -128,8 +129,8 @@ void snapshot_make(struct snapshot_work *work)
 	if (*snapshot->image && work->state == VIR_DOMAIN_PAUSED &&
 	    work->reason == VIR_DOMAIN_PAUSED_CRASHED) {
 		outcome_set(&work->outcome, OUTCOME_REFUSED,
-			    "the guest has crashed, and could not run from this memory: leave out "
-			    "--memory");
+			    "the guest has crashed, so it could not resume from a memory snapshot: "
+			    "omit --memory");
 		return;
 	}
 	if (!devices_can_be_merged(work) || (*snapshot->image && !memory_has_room(work)))
@@ -155,10 +156,12 @@ void snapshot_make(struct snapshot_work *work)
 static struct upkeep_freeze freeze_guest(struct snapshot_work *work, struct buf *remarks)
 {
 	if (work->state == VIR_DOMAIN_PAUSED)
-		buf_append_str(remarks, work->reason == VIR_DOMAIN_PAUSED_CRASHED ? "it has crashed"
-										  : "it is paused");
+		buf_append_str(remarks, work->reason == VIR_DOMAIN_PAUSED_CRASHED ?
+			"the guest has crashed"
+										  :
+			       "the VM is paused");
 	else if (!work->has_guest_agent)
-		buf_append_str(remarks, "no guest agent runs in it");
+		buf_append_str(remarks, "the guest agent is not running");
 	else
 		return upkeep_freeze(work->request->agent, work->request->guest, work->domain,
 				     work->order->freeze_s ? work->order->freeze_s
@@ -187,7 +190,7 @@ static bool look_when_idle(struct snapshot_work *work)
 		return snapshot_work_look(work);
 	if (virDomainGetControlInfo(work->domain, &control, 0) < 0 || is_busy(work, &control) ||
 	    virDomainGetJobInfo(work->domain, &job) < 0 || job.type != VIR_DOMAIN_JOB_NONE) {
-		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "libvirt is busy with it");
+		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "libvirt is busy with the VM");
 		return false;
 	}
 	return snapshot_work_look(work);
@@ -208,8 +211,8 @@ static bool is_on_old_images(struct snapshot_work *work)
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", strerror(-r));
 	else if (r > 0)
 		outcome_set(&work->outcome, OUTCOME_HOPELESS,
-			    "libvirt has lost track of the images that it writes. Nothing is lost, "
-			    "but it cannot move or change until it is stopped and started");
+			    "libvirt has lost track of the images that the VM writes to. No data "
+			    "is lost, but stop and start the VM before you migrate or change it");
 	return r == 0;
 }
 
@@ -245,11 +248,11 @@ static void report_taken(struct snapshot_work *work, const struct buf *remarks)
 
 	work->memory = *snapshot->image && r == 0;
 	if (r < 0)
-		outcome_set(&work->outcome, OUTCOME_OK, "taken without its memory: %s",
+		outcome_set(&work->outcome, OUTCOME_OK, "taken without the VM's memory: %s",
 			    strerror(-r));
 	else if (snapshot->frozen && !work->frozen)
 		outcome_set(&work->outcome, OUTCOME_OK,
-			    "taken with its disks as after a power failure%s%.400s",
+			    "taken, but the disks are only crash-consistent%s%.400s",
 			    remarks->len ? ": " : "", buf_str(remarks));
 	else
 		outcome_set(&work->outcome, OUTCOME_OK, "%.400s", buf_str(remarks));

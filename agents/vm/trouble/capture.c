@@ -101,7 +101,7 @@ static void capture_into(struct request *request, virConnectPtr conn, virDomainP
 			 const char *directory, struct buf *out)
 {
 	const char *screen = capture_screen(conn, domain, directory);
-	const char *no_core = "another core was being written, or the guest was being moved";
+	const char *no_core = "another dump was being written, or the VM was being migrated";
 
 	if (!atomic_load(&request->answered) && dump_begin(request->agent, request->guest)) {
 		no_core = dump_core(domain, directory, request->body->capture->memory_mib);
@@ -113,7 +113,7 @@ static void capture_into(struct request *request, virConnectPtr conn, virDomainP
 		buf_printf(out, "%s has %s%s%s", directory, screen ? screen : "",
 			   screen && !no_core ? " and " : "", no_core ? "" : "core");
 	if (no_core)
-		buf_printf(out, "; no core: %s", no_core);
+		buf_printf(out, "; no core dump: %s", no_core);
 }
 
 void vm_do_capture(struct request *request, struct libvirt_connection *link)
@@ -136,7 +136,8 @@ void vm_do_capture(struct request *request, struct libvirt_connection *link)
 				   &directory);
 	if (r < 0)
 		buf_printf(&text, "nothing: " CAPTURE_ROOT ": %s",
-			   r == -EPERM ? "it must be root's alone, with mode 0700" : strerror(-r));
+			   r == -EPERM ? "it must be owned by root and have mode 0700"
+				       : strerror(-r));
 	else
 		capture_into(request, conn, domain, directory, &text);
 	heartbeat_doubt(request->agent, request->guest);

@@ -97,10 +97,10 @@ const char *capture_core_refused(uint64_t memory_mib, uint64_t free_mib, uint64_
 	if (reserve_mib < CAPTURE_RESERVE_MIB)
 		reserve_mib = CAPTURE_RESERVE_MIB;
 	if (!memory_mib)
-		return "the size of its memory is unknown";
+		return "the VM's memory size is unknown";
 	if (memory_mib > CAPTURE_CORE_MAX_MIB)
-		return "it has more than 32 GiB of memory";
+		return "the VM has more than 32 GiB of memory";
 	if (free_mib < memory_mib + CORE_EXTRA_MIB + reserve_mib)
-		return "too little space is left there";
+		return "not enough free space";
 	return NULL;
 }

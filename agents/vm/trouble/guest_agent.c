@@ -121,7 +121,8 @@ static int set_time(virDomainPtr domain, char *ret_why, size_t size)
 	now_ms = clock_wall_ms();
 	r = virDomainSetTime(domain, (long long)(now_ms / 1000),
 			     (unsigned)(now_ms % 1000) * 1000000, 0);
-	snprintf(ret_why, size, "%s", r < 0 ? connection_error() : "it is still behind");
+	snprintf(ret_why, size, "%s", r < 0 ? connection_error() : "the guest's clock is still "
+		"behind");
 	virDomainAgentSetResponseTimeout(domain, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
 	return r < 0 ? -EIO : 0;
 }

@@ -148,7 +148,7 @@ bool unresponsive_allows_leaving(struct request *request, virConnectPtr conn, st
 	    (!is_unresponsive_now(request, domain, pid) && !fails_probe(request, domain, pid)))
 		return true;
 	outcome_set(ret, OUTCOME_REFUSED,
-		    "its QEMU does not respond: check its storage, or power it off with clusterctl "
-		    "vm stop %s --force", virDomainGetName(domain));
+		    "QEMU is not responding: check the VM's storage, or power the VM off with "
+		    "clusterctl vm stop %s --force", virDomainGetName(domain));
 	return false;
 }

@@ -429,23 +429,26 @@ static bool may_freeze(struct talk *talk, struct buf *remarks)
 
 	pay_thaw(talk);
 	if (debts->owed & OWED_THAW) {
-		buf_append_str(remarks, "it has not confirmed the thaw after its last freeze");
+		buf_append_str(remarks,
+			       "the guest has not confirmed the thaw after its last freeze");
 		return false;
 	}
 	status = guest_agent_status(talk->domain);
 	if (status == GUEST_AGENT_SILENT) {
-		buf_printf(remarks, "its guest agent does not answer: %.200s", connection_error());
+		buf_printf(remarks,
+			   "the guest agent is not responding: %.200s", connection_error());
 		return false;
 	}
 	if (status == GUEST_AGENT_FROZEN) {
-		buf_append_str(remarks, "another tool has frozen it, and may thaw it at any time");
+		buf_append_str(remarks, "another tool has frozen the guest's file systems, and may "
+			       "thaw them at any time");
 		debts->frozen_ms = debts->frozen_ms ? debts->frozen_ms : clock_ms();
 		return false;
 	}
 	debts->owed |= OWED_THAW;
 	if (note_debts(talk))
 		return true;
-	buf_printf(remarks, "libvirt could not note the freeze: %.200s", connection_error());
+	buf_printf(remarks, "libvirt could not record the freeze: %.200s", connection_error());
 	debts->owed &= ~(unsigned)OWED_THAW;
 	return false;
 }
@@ -457,7 +460,7 @@ struct upkeep_freeze upkeep_freeze(struct agent *agent, struct guest *guest, vir
 	struct talk talk = talk_with(agent, guest, domain);
 
 	if (!talk_begin(&talk, TALK_MS)) {
-		buf_append_str(remarks, "its guest agent could not be asked in time");
+		buf_append_str(remarks, "the guest agent could not be contacted in time");
 		return freeze;
 	}
 	if (!may_freeze(&talk, remarks)) {
@@ -467,7 +470,7 @@ struct upkeep_freeze upkeep_freeze(struct agent *agent, struct guest *guest, vir
 	freeze.is_ordered = true;
 	freeze.file_systems = guest_agent_freeze(domain, timeout_s);
 	if (freeze.file_systems < 0)
-		buf_printf(remarks, "its guest agent did not freeze it: %.200s",
+		buf_printf(remarks, "the guest agent did not freeze the file systems: %.200s",
 			   connection_error());
 	return freeze;
 }
@@ -481,12 +484,14 @@ static bool has_held(struct talk *talk, int frozen, struct buf *remarks)
 	int thawed = guest_agent_thaw(talk->domain);
 
 	if (thawed < 0) {
-		buf_printf(remarks, "its freeze may not have held: %.200s", connection_error());
+		buf_printf(remarks,
+			   "the file systems may not have stayed frozen: %.200s",
+			   connection_error());
 		return false;
 	}
 	talk->debts->owed &= ~(unsigned)OWED_THAW;
 	if (frozen && !thawed)
-		buf_append_str(remarks, "its freeze ended too early");
+		buf_append_str(remarks, "the file systems were thawed too early");
 	return thawed || !frozen;
 }
 
@@ -555,8 +560,9 @@ bool upkeep_before_leaving(struct agent *agent, struct guest *guest, virConnectP
 	/* It would be resumed wherever it arrives, and count as running. */
 	if (domain_state_has_crashed(state, reason)) {
 		outcome_set(ret, OUTCOME_REFUSED,
-			    "the guest has crashed, and is kept for a dump (on_crash): stop it, or "
-			    "boot it with clusterctl vm reset %s", virDomainGetName(domain));
+			    "the guest has crashed, and is preserved for a dump (on_crash): stop "
+			    "it, or reboot it with clusterctl vm reset %s",
+			    virDomainGetName(domain));
 		return false;
 	}
 	if (!lifecycle_wake(domain, ret))

@@ -28,9 +28,9 @@ static json_t *addresses_of_text(const char *text, struct ctl_error *ret_error)
 		    json_array_size(addresses) == PEER_ADDRESSES_MAX) {
 			*ret_error =
 				ctl_error_make(EXIT_USAGE, "invalid",
-					       "'%s' is not taken: give up to %d IP addresses or "
-					       "names of hosts, with commas in between and "
-					       "without a port",
+					       "'%s' is not valid: specify up to %d IP addresses "
+					       "or host names, separated by commas and without a "
+					       "port",
 					       address, PEER_ADDRESSES_MAX);
 			return NULL;
 		}
@@ -92,7 +92,8 @@ static json_t *introduction(struct ctl *ctl, const char *typed, struct ctl_error
 		return NULL;
 	name = field_text(json_object_get(status, "cluster"), "name");
 	if (!*name || !json_array_size(addresses)) {
-		site_refuse(ret_error, "not-ready", "this node has not learnt of its cluster yet");
+		site_refuse(ret_error, "not-ready",
+			    "this node has no information about its cluster yet");
 		return NULL;
 	}
 	buf_printf(&command, "clusterctl peer add %s", name);
@@ -112,7 +113,7 @@ int cmd_peer_token(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	if (ctl->json)
 		return ctl_print_json(json_incref(own));
-	ctl_say("Type this at the other site:");
+	ctl_say("Run this at the other site:");
 	puts(field_text(own, "command"));
 	return EXIT_OK;
 }
@@ -126,12 +127,14 @@ static bool read_token(const char *text, struct peer_token *ret, struct ctl_erro
 	if (r < 0)
 		*ret_error =
 			ctl_error_make(EXIT_USAGE, "invalid",
-				       "%s: clusterctl peer token at the other site prints "
-				       "the whole command",
+				       "%s: run clusterctl peer token at the other site to get the "
+				       "complete command",
 				       r == -ENOENT            ? "--token is missing"
-				       : r == -EBADMSG         ? "a character of the token is wrong"
-				       : r == -EPROTONOSUPPORT ? "the token is of a later version"
-							       : "that is no token of a peer");
+				       : r == -EBADMSG         ? "the token contains a wrong "
+								 "character"
+				       : r == -EPROTONOSUPPORT ? "the token was created by a newer "
+								 "version"
+							       : "this is not a peer token");
 	return r == 0;
 }
 
@@ -147,8 +150,9 @@ static bool read_room(const struct cli_call *call, json_t *peer, struct ctl_erro
 		   bytes <= ROOM_MAX) {
 		json_object_set_new(peer, "room_bytes", json_integer((json_int_t)bytes));
 	} else if (room) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--room is a size from 1M to "
-					    "8192T, such as 2T, or all; not '%s'", room);
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--room must be all or a size from 1M to 8192T, such "
+					    "as 2T, not '%s'", room);
 		return false;
 	}
 	return true;
@@ -167,10 +171,10 @@ static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_e
 	if (strcmp(own, token.key) == 0)
 		site_refuse(
 			ret_error, "invalid",
-			"that is this cluster's own token: type the command "
-			"at the other site. If that has the same secret key, it cannot be a peer");
+			"this is the cluster's own token: run the command at the other site. If "
+			"that site has the same secret key, it cannot be a peer");
 	else if (token.is_vault && (cli_has(call, "store") || cli_has(call, "room")))
-		site_refuse(ret_error, "invalid", "a vault sends no points: leave out --%s",
+		site_refuse(ret_error, "invalid", "a vault does not send restore points: omit --%s",
 			    cli_has(call, "store") ? "store" : "room");
 	else
 		return json_pack("{s:s,s:O,s:i,s:s,s:b,s:s*}", "name", cli_word(call, 0),
@@ -185,11 +189,13 @@ static void say_what_is_left(struct ctl *ctl, const json_t *peer)
 	_cleanup_(json_decrefp) json_t *own = introduction(ctl, NULL, &error);
 
 	if (own && field_true(peer, "vault"))
-		ctl_say("It answers only clusters that it knows. Unless that is done, type there: "
-			"clusterd-vault setup --accept %s=%s", field_text(own, "name"),
+		ctl_say("A vault responds only to clusters that it knows. If you have not done so "
+			"yet, run this on the vault: clusterd-vault setup --accept %s=%s",
+			field_text(own, "name"),
 			field_text(own, "token"));
 	else if (own)
-		ctl_say("It answers only peers that it knows. Unless that is done, type there: %s",
+		ctl_say("The other site responds only to peers that it knows. If you have not done "
+			"so yet, run this there: %s",
 			field_text(own, "command"));
 }
 
@@ -202,7 +208,8 @@ static void greet(struct ctl *ctl, const json_t *peer, json_t *verdict)
 	json_object_set_new(verdict, "reached", json_boolean(answers));
 	json_object_set_new(verdict, "problem", json_string(answers ? "" : error.text));
 	if (answers) {
-		ctl_say("%s answers: clusterctl replica add VM --to %s sends a VM there",
+		ctl_say("%s is reachable: to replicate a VM there, run clusterctl replica add VM "
+			"--to %s",
 			field_text(peer, "name"), field_text(peer, "name"));
 		return;
 	}
@@ -261,8 +268,8 @@ int cmd_peer_list(struct ctl *ctl, const struct cli_call *call)
 					       "STORE", "ADDRESSES", "DETAIL",	NULL };
 	static const struct show_list list = {
 		.verb = "peers", .columns = columns, .row = row_of_peer,
-		.empty = "There are no peers: clusterctl peer token at the other site prints how "
-			 "to add it.",
+		.empty = "There are no peers: run clusterctl peer token at the other site to get "
+			 "the command that adds it.",
 	};
 
 	return show_list(ctl, &list);
@@ -271,7 +278,8 @@ int cmd_peer_list(struct ctl *ctl, const struct cli_call *call)
 int cmd_peer_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	const struct change change = { .name = cli_word(call, 0),
-				       .done = "%s is no peer any more; its points stay" };
+				       .done = "%s is no longer a peer; its restore points are "
+					       "kept" };
 
 	return change_command(ctl, "peer_set",
 			      json_pack("{s:s,s:b}", "name", change.name, "remove", true), &change);

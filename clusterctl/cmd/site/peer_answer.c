@@ -94,15 +94,15 @@ static bool answer_may_receive(struct asked *asked, struct ctl_error *ret_error)
 
 	if (is_this_sites(asked))
 		return site_refuse(ret_error, "wrong-state",
-				   "it has a VM with that uuid, and takes "
-				   "it for its own");
+				   "the receiving site has a VM of its own with the same UUID");
 	copies_free(&asked->copies);
 	copies_read(&asked->site, asked->uuid, &asked->copies);
 	for (size_t i = 0; i < asked->copies.n; i++)
 		is_anothers |= asked->copies.items[i].peer &&
 			       asked->copies.items[i].peer != asked->peer;
 	return !is_anothers ||
-	       site_refuse(ret_error, "wrong-state", "another peer sends the points of that VM");
+	       site_refuse(ret_error, "wrong-state",
+			   "another peer already sends restore points of that VM");
 }
 
 /* A process that finds the lock taken leaves its point to the one that has it. */
@@ -158,10 +158,11 @@ static bool has_networks(const struct asked *asked, struct ctl_error *ret_error)
 
 		if (import_knows_nodes(&import) &&
 		    !import_has_network(&import, kind, field_text(network, "name")))
-			return site_refuse(ret_error, "invalid", "it has no %s %.64s: add --bridge "
+			return site_refuse(ret_error, "invalid",
+					   "the receiving site has no %s %.64s: add --bridge "
 					   "%.64s=BRIDGE to clusterctl replica add%s%s", kind,
 					   field_text(network, "name"), field_text(network, "here"),
-					   *bridges ? ", with one of " : "", bridges);
+					   *bridges ? ", where BRIDGE is one of " : "", bridges);
 	}
 	return true;
 }
@@ -175,8 +176,7 @@ static bool has_room(const struct asked *asked, const char *name, const char *pa
 
 	return bytes <= 0 || (uint64_t)bytes <= room ||
 	       site_refuse(ret_error, "no-capacity",
-			   "its volume %s has %s left, and the disks take "
-			   "%s: make room there",
+			   "its volume %s has %s free, but the disks need %s: free up space there",
 			   name, text_format_bytes(there, room),
 			   text_format_bytes(wanted, (uint64_t)bytes));
 }
@@ -197,7 +197,7 @@ static bool has_storage(struct asked *asked, struct ctl_error *ret_error)
 	/* A store keeps no zeros, so it may do with much less than the disks take. */
 	if (volume && !asked->copies.n && !has_room(asked, store, path, &tight))
 		json_object_set_new(asked->answer, "warnings",
-				    json_pack("[s+]", "the other site may run out of room: ",
+				    json_pack("[s+]", "the other site may run out of space: ",
 					      tight.text));
 	return volume && (backup_is_directory(standby) ||
 			  has_room(asked, field_text(volume, "name"), field_text(volume, "target"),
@@ -216,8 +216,8 @@ static bool run_takeover(struct asked *asked, const char *point, bool is_plan, j
 		return false;
 	if (wish.term < 0 || (!is_this_sites(asked) && (!point || *point) &&
 			      (!newest || (point && strcmp(point, newest->name) != 0))))
-		return site_refuse(ret_error, "invalid", "that is not the newest point which has "
-							 "arrived");
+		return site_refuse(ret_error, "invalid",
+				   "that restore point is not the newest one received");
 	if (newest && (!point || strcmp(point, newest->name) == 0))
 		wish.point = newest->name;
 	/* The other site has handed the VM over, and would only ask again after a cancel. */
@@ -248,8 +248,8 @@ static bool answer_check(struct asked *asked, struct ctl_error *ret_error)
 		return false;
 	if (namesake && !site_find(asked->site.vms, "uuid", asked->uuid))
 		return site_refuse(ret_error, "exists",
-				   "another VM is called %s there: clusterctl vm "
-				   "rename one of them",
+				   "another VM at that site is named %s: rename one of them with "
+				   "clusterctl vm rename",
 				   field_text(namesake, "name"));
 	return has_storage(asked, ret_error) && has_networks(asked, ret_error) &&
 	       (!field_is(asked->question, "for", "take") ||
@@ -305,14 +305,15 @@ static bool answer_question(struct ctl *ctl, struct asked *asked, struct ctl_err
 		if (!field_is(asked->question, "ask", questions[i].ask))
 			continue;
 		if (questions[i].answer != answer_vms && !backup_valid_uuid(asked->uuid))
-			return site_refuse(ret_error, "invalid", "the question names no uuid");
+			return site_refuse(ret_error, "invalid",
+					   "the request contains no valid UUID");
 		if (!site_open(&asked->site, ctl, ret_error) ||
 		    !site_refresh(&asked->site, ret_error))
 			return false;
 		asked->peer = site_get_peer(&asked->site, cli_word(ctl->call, 0), ret_error);
 		return asked->peer && questions[i].answer(asked, ret_error);
 	}
-	return site_refuse(ret_error, "invalid", "it does not know that question");
+	return site_refuse(ret_error, "invalid", "that site does not support this request");
 }
 
 /* The lines that were written to a file for people. */
@@ -330,9 +331,10 @@ static json_t *notes_of(int fd)
 			json_array_append_new(notes, json_string(line));
 	if (n == NOTES_MAX)
 		json_array_append_new(notes,
-				      json_sprintf("Warning: this list ends after %d bytes, and "
-						   "more may be left out: compare vm dumpxml and "
-						   "vm show at both sites.", NOTES_MAX));
+				      json_sprintf("Warning: this list was truncated after %d "
+						   "bytes, so more parts may have been left out: "
+						   "compare vm dumpxml and vm show at both sites.",
+						   NOTES_MAX));
 	return notes;
 }
 

@@ -37,26 +37,28 @@ static int ask_of_call(struct ctl *ctl, const struct cli_call *call, const char 
 
 int cmd_replica_pause(struct ctl *ctl, const struct cli_call *call)
 {
-	return ask_of_call(ctl, call, "pause", "the replica of %s is paused");
+	return ask_of_call(ctl, call, "pause", "replication of %s is paused");
 }
 
 int cmd_replica_resume(struct ctl *ctl, const struct cli_call *call)
 {
-	return ask_of_call(ctl, call, "resume", "points of %s are sent again");
+	return ask_of_call(ctl, call, "resume", "replication of %s has resumed");
 }
 
 int cmd_replica_protect(struct ctl *ctl, const struct cli_call *call)
 {
 	return ask_of_call(ctl, call, "protect",
-			   "%s belongs to this site. If it runs at the other one, too, stop it "
-			   "there and do not protect it there; points are sent after that");
+			   "%s belongs to this site. If it is also running at the other site, stop "
+			   "it there and do not run replica protect there; restore points are sent "
+			   "after that");
 }
 
 /* ---- replica sync ---- */
 
 int cmd_replica_sync(struct ctl *ctl, const struct cli_call *call)
 {
-	const struct change change = { .name = cli_word(call, 0), .done = "%s gets a point" };
+	const struct change change = { .name = cli_word(call, 0), .done = "a restore point of %s "
+		"is being created" };
 	_cleanup_(json_decrefp) json_t *vm = NULL;
 	const char *peer = cli_value(call, "to");
 	char size[TEXT_QUANTITY_SIZE];
@@ -78,7 +80,7 @@ int cmd_replica_sync(struct ctl *ctl, const struct cli_call *call)
 		const json_t *sent = json_object_get(replica, "sent");
 
 		if (!field_true(replica, "paused") && (!peer || field_is(replica, "peer", peer)))
-			ctl_say("%s has %s of %s; %s went over the line",
+			ctl_say("%s has received restore point %s of %s; %s transferred",
 				field_text(replica, "peer"),
 				replica_point_name(field_text(sent, "point")), change.name,
 				text_format_bytes(size,
@@ -124,15 +126,17 @@ int cmd_replica_remove(struct ctl *ctl, const struct cli_call *call)
 	if (!copy && word && (!error.text || error.exit == EXIT_NO_SUCH)) {
 		ctl_error_free(&error);
 		return ask_of_call(ctl, call, "remove",
-				   "%s has that replica no more; its points stay at both sites. "
-				   "Another cluster also keeps standby disks, until you type "
-				   "clusterctl replica remove there");
+				   "the replica of %s was removed; its restore points are kept at "
+				   "both sites. A peer cluster also keeps the standby disks until "
+				   "you run clusterctl replica remove there");
 	}
 	if (!copy || (!is_plan && !drop_copy(&site, copy, &error)))
 		return ctl_fail(ctl, &error);
-	ctl_say("The standby disks of %s %s removed, and come back if %s goes on sending.",
+	ctl_say("The standby disks of %s %s removed; they are created again if %s keeps sending "
+		"restore points.",
 		copy->name, is_plan ? "would be" : "are", copy_sender(copy));
-	ctl_say("Its points stay: clusterctl vm backup remove %s --all", copy->name);
+	ctl_say("Its restore points are kept: to delete them, run clusterctl vm backup remove %s "
+		"--all", copy->name);
 	return ctl->json ? ctl_print_json(json_pack("{s:s,s:s}", "vm", copy->name, "uuid",
 						    copy->uuid))
 			 : EXIT_OK;
@@ -154,13 +158,13 @@ static bool peer_lets_it_stay(struct site *site, const json_t *vm, struct ctl_er
 	if (!peer_call(site->ctl, peer, json_pack("{s:s,s:s,s:s}", "ask", "check", "for", "stay",
 						  "uuid", field_text(vm, "uuid")), &answer, &error))
 		return site_refuse(ret_error, "wrong-state",
-				   "%s may run at the other site, for %s: "
-				   "add --force if you know that it does not",
+				   "%s may be running at the other site, which could not be "
+				   "checked (%s): add --force if you are sure that it is not",
 				   name, error.text);
 	return !field_true(answer, "claimed") ||
 	       site_refuse(ret_error, "wrong-state",
-			   "%s has %s, or is about to start it: clusterctl "
-			   "replica switch %s there brings it back, and --force keeps the old one "
+			   "%s has taken over %s, or is about to start it: run clusterctl replica "
+			   "switch %s there to bring it back, or use --force to keep the old VM "
 			   "here as well",
 			   field_text(peer, "name"), name, name);
 }
@@ -178,6 +182,6 @@ int cmd_replica_stay(struct ctl *ctl, const struct cli_call *call)
 	     (!cli_has(call, "force") && !peer_lets_it_stay(&site, vm, &error))))
 		return ctl_fail(ctl, &error);
 	return ask_of_call(ctl, call, "stay",
-			   "%s belongs to this site; if it is off, clusterctl vm "
-			   "start starts it");
+			   "%s belongs to this site; if it is off, start it with clusterctl vm "
+			   "start");
 }

@@ -30,15 +30,17 @@ static bool read_options(const struct cli_call *call, json_t *fields, struct ctl
 	uint64_t ms = 0, points = 0;
 
 	if (!to)
-		return MISUSED("say with --to PEER where it goes: clusterctl peer list shows all");
+		return MISUSED("specify the destination with --to PEER: clusterctl peer list shows "
+			       "all peers");
 	if (volume && !text_valid_name(volume + 1, WIRE_NAME_MAX))
-		return MISUSED("--to is PEER or PEER:VOLUME, not '%s'", to);
+		return MISUSED("--to must be PEER or PEER:VOLUME, not '%s'", to);
 	if (every && (text_parse_duration(every, &ms) < 0 || ms / 1000 > UINT32_MAX))
-		return MISUSED("--every is a time like 5m or 1h, not '%s'", every);
+		return MISUSED("--every must be an interval like 5m or 1h, not '%s'", every);
 	if (every && ms / 1000 < EVERY_MIN_S)
 		return MISUSED("the shortest interval is 1m");
 	if (keep && text_parse_uint(keep, 1, UINT32_MAX, &points) < 0)
-		return MISUSED("--keep is a number of points, 1 or more, not '%s'", keep);
+		return MISUSED("--keep must be a number of restore points, at least 1, not '%s'",
+			       keep);
 	bridges = bridges_of_call(call, ret_error);
 	if (!bridges)
 		return false;
@@ -63,8 +65,8 @@ static bool complete_fields(json_t *fields, const json_t *peer, const json_t *be
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
 		if (i > 0 && is_vault && json_object_get(fields, keys[i]))
 			return MISUSED(
-				"%s is a vault, which runs no VMs and keeps points by its own "
-				"rule: leave out the volume, --keep and --bridge",
+				"%s is a vault, which runs no VMs and has its own retention rule: "
+				"omit the volume, --keep and --bridge",
 				field_text(peer, "name"));
 		if (before && !json_object_get(fields, keys[i]))
 			json_object_set(fields, keys[i], json_object_get(before, keys[i]));
@@ -96,7 +98,7 @@ static bool peer_takes_it(struct ctl *ctl, const json_t *peer, const json_t *vm,
 		peer_call_failed_harmlessly(ret_error);
 		return false;
 	}
-	ctl_say("Warning: the change is not checked, for %s", ret_error->text);
+	ctl_say("Warning: the change could not be checked, because %s", ret_error->text);
 	ctl_error_free(ret_error);
 	return true;
 }
@@ -112,11 +114,11 @@ static void warn_of_disks(const json_t *vm, json_int_t every_s)
 		if (!*field_text(disk, "source") || boot_medium_is_seed(field_text(disk, "source")))
 			continue;
 		if (field_true(disk, "cdrom") || field_true(disk, "readonly"))
-			ctl_say("Warning: %s (%s) is only read, and is not sent.", target,
+			ctl_say("Warning: %s (%s) is read-only and is not replicated.", target,
 				field_text(disk, "source"));
 		else if (every_s && every_s < OFTEN_S && !field_is(disk, "format", "qcow2"))
-			ctl_say("Warning: disk %s is %s, and is read whole for each point: "
-				"clusterctl vm disk track %s %s ends that.", target,
+			ctl_say("Warning: disk %s is %s, so it is read in full for every restore "
+				"point: to avoid that, run clusterctl vm disk track %s %s.", target,
 				field_text(disk, "format"), field_text(vm, "name"), target);
 	}
 }
@@ -125,12 +127,13 @@ static void warn_of_disks(const json_t *vm, json_int_t every_s)
 static void say_retention(const json_t *peer, json_int_t keep)
 {
 	if (field_true(peer, "vault"))
-		ctl_say("%s removes older restore points after the days that are set there "
-			"(clusterd-vault show), and names each in its journal.",
+		ctl_say("%s removes old restore points after the number of days configured there "
+			"(clusterd-vault show), and logs each removal in its journal.",
 			field_text(peer, "name"));
 	else
 		ctl_say("%s keeps the newest %lld restore points (--keep), removes older ones, and "
-			"names each in its journal.", field_text(peer, "name"), (long long)keep);
+			"logs each removal in its journal.",
+			field_text(peer, "name"), (long long)keep);
 }
 
 int cmd_replica_add(struct ctl *ctl, const struct cli_call *call)
@@ -153,7 +156,7 @@ int cmd_replica_add(struct ctl *ctl, const struct cli_call *call)
 	every_s = field_number(fields, "every_s");
 	warn_of_disks(vm, every_s);
 	say_retention(peer, field_number(fields, "keep") ?: KEEP_DEFAULT);
-	done = mem_printf("%%s is sent to %s %s%s", field_text(peer, "name"),
+	done = mem_printf("%%s is replicated to %s %s%s", field_text(peer, "name"),
 			  every_s ? "every " : "after each backup",
 			  every_s ? text_format_ms(every, (uint64_t)every_s * 1000) : "");
 	return change_command(ctl, "replica_ask", json_incref(fields),

@@ -23,22 +23,24 @@ static bool ask_other_site(struct ctl *ctl, const struct copy *copy, json_int_t 
 		if (ret_error->exit == EXIT_DENIED)
 			return false;
 		ctl_say("%s", ret_error->text);
-		ctl_say("A dead site looks like a cut line: make sure that %s does not run there.",
+		ctl_say("A failed site looks the same as a broken link: make sure that %s is not "
+			"running at the other site.",
 			copy->name);
 		ctl_error_free(ret_error);
 		return true;
 	}
 	if (field_is(word, "there", "runs") && !cli_has(ctl->call, "force"))
-		return site_refuse(ret_error, "wrong-state", "%s is running in %s, which answers: "
-				   "clusterctl replica switch %s there moves it without loss. If "
-				   "its storage is dead, stop it there, or add --force",
+		return site_refuse(ret_error, "wrong-state",
+				   "%s is running at %s, which is reachable: run clusterctl "
+				   "replica switch %s there to move it without data loss. If its "
+				   "storage has failed, stop the VM there, or add --force",
 				   copy->name, peer, copy->name);
 	if (field_is(word, "there", "runs"))
-		ctl_say("%s answers that %s is running there: it will run at both sites.", peer,
+		ctl_say("%s reports that %s is running there: the VM will run at both sites.", peer,
 			copy->name);
 	if (field_is(word, "there", "off"))
-		ctl_say("%s answers that %s is off: clusterctl replica switch %s there would lose "
-			"nothing.", peer, copy->name, copy->name);
+		ctl_say("%s reports that %s is off: running clusterctl replica switch %s there "
+			"would move it without data loss.", peer, copy->name, copy->name);
 	if (field_number(word, "term") > *term)
 		*term = field_number(word, "term");
 	return true;
@@ -55,11 +57,11 @@ static const struct backup_point *choose_for_failover(const struct site *site,
 	if (!point || typed || point == own)
 		return point;
 	site_refuse(ret_error, "wrong-state",
-		    "%s has sent no point of %s since it has left this "
-		    "site: %s --point %s takes the last one from here",
+		    "%s has sent no restore point of %s since the VM left this site: %s use "
+		    "--point %s for the last restore point created here",
 		    copy_sender(copy), copy->name,
 		    site_find(site->vms, "uuid", copy->uuid)
-			    ? "clusterctl replica stay with --force takes its old disks, or"
+			    ? "run clusterctl replica stay with --force to use its old disks, or"
 			    : "so",
 		    own->name);
 	return NULL;
@@ -71,8 +73,9 @@ static bool is_confirmed(const struct cli_call *call, const struct copy *copy,
 	char time[SHOW_TIME_SIZE], age[TEXT_QUANTITY_SIZE];
 	uint64_t now_ms = clock_wall_ms();
 
-	ctl_say("%s starts here as it was at %s. All that it has written since is lost: up to the "
-		"last %s.", copy->name, show_time(time, (json_int_t)point->at_ms),
+	ctl_say("%s will start here as it was at %s. Everything that it has written since then "
+		"will be lost: up to %s of changes.",
+		copy->name, show_time(time, (json_int_t)point->at_ms),
 		text_format_ms(age, now_ms > point->at_ms ? now_ms - point->at_ms : 0));
 	if (cli_has(call, "yes") || cli_has(call, "plan"))
 		return true;
@@ -86,17 +89,18 @@ static int conclude(struct ctl *ctl, const struct copy *copy, json_t *verdict)
 		   was_done = field_true(verdict, "done_before");
 	_cleanup_(freep) char *problem = mem_strdup(field_text(verdict, "problem"));
 	const struct change change = { .name = copy->name,
-				       .done = was_done	 ? "%s belongs to this site already"
+				       .done = was_done	 ? "%s already belongs to this site"
 					       : is_plan ? "%s would be started here"
-							 : "%s belongs to this site" };
+							 : "%s now belongs to this site" };
 	int exit;
 
 	takeover_say_old_files(verdict, NULL);
 	exit = change_finish(ctl, verdict, &change);
 	if (*problem)
-		ctl_say("%s: it does not start: %s", ctl_cli.program, problem);
+		ctl_say("%s: the VM did not start: %s", ctl_cli.program, problem);
 	if (!is_plan && !was_done)
-		ctl_say("It has no second site until %s is back: clusterctl replica protect %s",
+		ctl_say("The VM has no second site until %s is back: to replicate it again, run "
+			"clusterctl replica protect %s",
 			copy_sender(copy), copy->name);
 	return *problem ? EXIT_FAILED : exit;
 }
@@ -108,14 +112,14 @@ static bool is_sound(const struct cli_call *call, const struct copy *copy,
 
 	if (yes && strcmp(yes, copy->name) != 0 && strcmp(yes, cli_word(call, 0)) != 0) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--yes takes the name of the VM, "
-					    "%s, and not '%s'",
+					    "--yes must be followed by the name of the VM, %s, not "
+					    "'%s'",
 					    copy->name, yes);
 		return false;
 	}
 	return copy->peer || site_refuse(ret_error, "wrong-state",
-					 "%s is no peer any more: clusterctl "
-					 "vm backup restore %s brings the VM back from its points",
+					 "%s is no longer a peer: run clusterctl vm backup restore "
+					 "%s to recover the VM from its restore points",
 					 copy_sender(copy), copy->name);
 }
 
@@ -134,8 +138,9 @@ int cmd_replica_failover(struct ctl *ctl, const struct cli_call *call)
 	if (site_open(&site, ctl, &error))
 		copy = copies_find(&site, cli_word(call, 0), &copies, &error);
 	if (!copy && field_is(site_find(site.vms, "name", cli_word(call, 0)), "there", "away"))
-		ctl_say("No point has come back: clusterctl replica stay %s --force takes the "
-			"disks that it has left here.", cli_word(call, 0));
+		ctl_say("The other site has sent no restore point back: run clusterctl replica "
+			"stay %s --force to use the VM's old disks at this site.",
+			cli_word(call, 0));
 	if (!copy || !is_sound(call, copy, &error))
 		return ctl_fail(ctl, &error);
 	wish.term = (json_int_t)copy->replica.term;

@@ -194,8 +194,9 @@ static void say_namesake_copies(const json_t *arrived)
 			has_namesake |= field_is(other, "vm", field_text(row, "vm")) &&
 					!field_is(other, "uuid", field_text(row, "uuid"));
 		if (has_namesake)
-			ctl_say("The %s %s%s has the uuid %s.", field_text(row, "vm"),
-				newest ? "whose newest point is " : "without a point",
+			ctl_say("The VM %s %s%s has UUID %s.", field_text(row, "vm"),
+				newest ? "whose newest restore point is "
+				       : "without a restore point",
 				field_text(newest, "point"), field_text(row, "uuid"));
 	}
 }
@@ -217,7 +218,7 @@ static void write_tables(const struct ctl *ctl, const json_t *sent, const json_t
 			   row_of_point, &any);
 	say_namesake_copies(arrived);
 	if (!any)
-		ctl_say("There are no replicas: clusterctl replica add VM --to PEER");
+		ctl_say("There are no replicas: add one with clusterctl replica add VM --to PEER");
 }
 
 int cmd_replica_list(struct ctl *ctl, const struct cli_call *call)
@@ -234,7 +235,8 @@ int cmd_replica_list(struct ctl *ctl, const struct cli_call *call)
 	copies_read(&site, name, &copies);
 	if (name && !copies.n && !copies.trouble.text && !site_find(vms, "name", name) &&
 	    !site_find(vms, "uuid", name)) {
-		error = ctl_error_no_such(name, "there is neither a VM nor a copy '%s'", name);
+		error = ctl_error_no_such(name,
+					  "there is no VM or replicated copy named '%s'", name);
 		return ctl_fail(ctl, &error);
 	}
 	sent = replicas_json(vms, name);

@@ -148,8 +148,9 @@ static bool stop_vm(struct change_of_sides *sides, struct ctl_error *ret_error)
 static bool could_stop_vm(const struct change_of_sides *sides, struct ctl_error *ret_error)
 {
 	return !field_is(sides->vm, "phase", "saved") || !*field_text(sides->vm, "detail") ||
-	       site_refuse(ret_error, "wrong-state", "%s is saved, so it cannot be shut down: let "
-			   "it run first, or discard its memory with clusterctl vm stop %s --force",
+	       site_refuse(ret_error, "wrong-state",
+			   "%s is saved, so it cannot be shut down: start it first, or discard its "
+			   "saved memory with clusterctl vm stop %s --force",
 			   sides->name, sides->name);
 }
 
@@ -165,7 +166,7 @@ static bool leave(struct change_of_sides *sides, struct ctl_error *ret_error)
 		return false;
 	if (runs || !field_number(json_object_get(replica_to(sides->vm, peer_name(sides)), "sent"),
 				  "job")) {
-		ctl_say("Sending a point of %s to %s", sides->name, peer_name(sides));
+		ctl_say("Sending a restore point of %s to %s", sides->name, peer_name(sides));
 		job_step(0, "creating a restore point");
 		if (!replica_sync(ctl, &sides->vm, peer_name(sides), ret_error))
 			return false;
@@ -185,7 +186,7 @@ static bool hand(struct change_of_sides *sides, struct ctl_error *ret_error)
 {
 	json_t *fields, *sent;
 
-	ctl_say("Sending its last changes");
+	ctl_say("Sending the VM's final changes");
 	job_advise(OFF_ADVICE);
 	job_step(0, "creating the last restore point");
 	if (!replica_sync(sides->ctl, &sides->vm, peer_name(sides), ret_error))
@@ -201,8 +202,9 @@ static bool hand(struct change_of_sides *sides, struct ctl_error *ret_error)
 
 static bool refuse_yielded(const struct change_of_sides *sides, struct ctl_error *ret_error)
 {
-	return site_refuse(ret_error, "wrong-state", "%s has taken %s by a failover: its last "
-			   "changes are only on its disks here", peer_name(sides), sides->name);
+	return site_refuse(ret_error, "wrong-state",
+			   "%s has taken over %s in a failover: the VM's last changes exist only "
+			   "on its disks at this site", peer_name(sides), sides->name);
 }
 
 /* replica stay ends the asking. Without a point the peer only finishes what it has begun. */
@@ -215,7 +217,7 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 	job_no_return();
 	job_step(0, "waiting for %s to take the VM over", peer_name(sides));
 	if (*handed_point(sides))
-		ctl_say("Asking %s to take it", peer_name(sides));
+		ctl_say("Asking %s to take over the VM", peer_name(sides));
 	for (unsigned turn = 0; replica_side_is(sides->vm, "away") && !has_yielded(sides); turn++) {
 		json_t *question = json_pack("{s:s,s:s,s:s,s:I,s:b}", "ask", "take", "uuid",
 					     field_text(sides->vm, "uuid"), "point",
@@ -228,7 +230,7 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 		if (ret_error->exit != EXIT_UNKNOWN || clock_ms() > end_ms)
 			return false;
 		if (!turn)
-			ctl_say("Asking again, for %s", ret_error->text);
+			ctl_say("Retrying, because %s", ret_error->text);
 		ctl_error_free(ret_error);
 		if (!site_pause(ctl, ret_error) ||
 		    !site_ask_vm(ctl, sides->name, &sides->vm, ret_error))
@@ -236,7 +238,8 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 	}
 	if (has_yielded(sides))
 		return refuse_yielded(sides, ret_error);
-	return site_refuse(ret_error, "wrong-state", "%s was told to stay", sides->name);
+	return site_refuse(ret_error, "wrong-state",
+			   "%s was kept at this site with replica stay", sides->name);
 }
 
 /* The record warns that the VM may run nowhere, until the cluster has greeted the peer again. */
@@ -258,8 +261,9 @@ static void warn_of_vaults(const struct change_of_sides *sides)
 
 	json_array_foreach(replicas_of(sides->vm), i, replica)
 		if (field_true(replica, "vault"))
-			ctl_say("Warning: %s gets no points of %s from here while it is away: "
-				"clusterctl replica add %s --to VAULT at %s sends them from there.",
+			ctl_say("Warning: %s receives no restore points of %s from this site while "
+				"the VM is away: run clusterctl replica add %s --to VAULT at %s to "
+				"send them from there.",
 				field_text(replica, "peer"), sides->name, sides->name,
 				peer_name(sides));
 }
@@ -274,12 +278,13 @@ static void warn_of_what_stays(const struct change_of_sides *sides)
 		return;
 	json_array_foreach(json_object_get(sides->vm, "snapshots"), i, snapshot)
 		if (!field_number(snapshot, "backup"))
-			ctl_say("Warning: its snapshot %s stays here, and the way back is refused "
-				"until you remove it: clusterctl vm snapshot remove %s %s",
+			ctl_say("Warning: snapshot %s stays at this site, and the VM cannot switch "
+				"back until you remove it: clusterctl vm snapshot remove %s %s",
 				field_text(snapshot, "name"), sides->name,
 				field_text(snapshot, "name"));
 	if (strstr(field_text(sides->vm, "xml"), " passwd="))
-		ctl_say("Warning: the password of its display is not sent, so it has none at %s.",
+		ctl_say("Warning: the display password is not replicated, so the VM's display has "
+			"no password at %s.",
 			peer_name(sides));
 }
 
@@ -291,14 +296,16 @@ static int fail_on_the_way(struct change_of_sides *sides, struct ctl_error *erro
 	if (has_yielded(sides))
 		return exit;
 	if (replica_side_is(sides->vm, "away"))
-		ctl_say("%s may run at %s, or nowhere. clusterctl replica switch %s goes on, and "
-			"clusterctl replica stay %s keeps it here.", name, peer_name(sides), name,
+		ctl_say("%s may be running at %s, or not at all. Run clusterctl replica switch %s "
+			"to continue, or clusterctl replica stay %s to keep it here.",
+			name, peer_name(sides), name,
 			name);
 	else if (replica_side_is(sides->vm, "leaving"))
-		ctl_say("%s is off. clusterctl replica switch %s goes on, and clusterctl replica "
-			"stay %s lets it start here again.", name, name, name);
+		ctl_say("%s is off. Run clusterctl replica switch %s to continue, or clusterctl "
+			"replica stay %s to allow it to start here again.", name, name, name);
 	else
-		ctl_say("%s has not left this site%s. clusterctl replica switch %s goes on.", name,
+		ctl_say("%s has not left this site%s. Run clusterctl replica switch %s to "
+			"continue.", name,
 			sides->was_stopped ? ", and may be off" : "", name);
 	return exit;
 }
@@ -314,13 +321,14 @@ static int report(struct change_of_sides *sides, json_t *answer)
 	takeover_say_old_files(answer, peer_name(sides));
 	warn_of_vaults(sides);
 	if (*problem)
-		ctl_say("%s: %s belongs to %s, and does not run there: %s\nMend that there, or "
-			"bring it back with clusterctl replica switch %s there.", ctl_cli.program,
+		ctl_say("%s: %s now belongs to %s, but is not running there: %s\n"
+			"Fix the problem at that site, or run clusterctl replica switch %s there "
+			"to bring the VM back.", ctl_cli.program,
 			sides->name, peer_name(sides), problem, sides->name);
 	else if (*node)
-		ctl_say("%s runs at %s, on %s", sides->name, peer_name(sides), node);
+		ctl_say("%s is running at %s, on node %s", sides->name, peer_name(sides), node);
 	else
-		ctl_say("%s belongs to %s, and is off", sides->name, peer_name(sides));
+		ctl_say("%s now belongs to %s and is powered off", sides->name, peer_name(sides));
 	json_object_del(answer, "ok");
 	json_object_set_new(answer, "peer", json_string(peer_name(sides)));
 	if (sides->ctl->json && ctl_print_json(json_incref(answer)) != EXIT_OK)
@@ -378,18 +386,22 @@ static int show_plan(struct change_of_sides *sides)
 		return ctl_fail(sides->ctl, &error);
 	if (replica_side_is(sides->vm, "here") && !field_number(sent, "job"))
 		json_array_append_new(
-			steps, json_sprintf("No point has been sent yet, so %s may still refuse "
-					    "%s; this plan tells after clusterctl replica sync %s.",
+			steps, json_sprintf("No restore point has been sent yet, so %s may still "
+					    "refuse %s; to find out, run clusterctl replica sync "
+					    "%s and repeat this plan.",
 					    peer_name(sides), sides->name, sides->name));
 	if (is_meant_to_run(sides->vm))
 		json_array_append_new(
 			steps,
-			json_sprintf("A point of %s is sent, and it is shut down.", sides->name));
+			json_sprintf("A restore point of %s is sent, and the VM is shut down.",
+				     sides->name));
 	if (!replica_side_is(sides->vm, "away"))
 		json_array_append_new(steps,
-				      json_string("Its last changes are sent. Its disks stay "
-						  "here, and it cannot start here any more."));
-	json_array_append_new(steps, json_sprintf("%s takes it%s, and sends points back.",
+				      json_string("The VM's final changes are sent. Its disks stay "
+						  "at this site, but it can no longer start "
+						  "here."));
+	json_array_append_new(steps, json_sprintf("%s takes over the VM%s, and sends restore "
+						  "points back.",
 						  peer_name(sides),
 						  sides->starts ? ", starts it" : ""));
 	snapshot_steps_say(steps);
@@ -406,8 +418,8 @@ static bool find_sides(struct change_of_sides *sides, struct ctl_error *ret_erro
 
 	if (!sides->ctl->wait) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "this command takes the steps of a "
-					    "switch itself: leave out --no-wait");
+					    "this command performs the steps of the switch itself, "
+					    "so it has to wait: omit --no-wait");
 		return false;
 	}
 	if (!site_open(&sides->site, sides->ctl, ret_error) ||

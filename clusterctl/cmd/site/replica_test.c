@@ -27,8 +27,8 @@ static bool find_test(struct ctl *ctl, const char *name, json_t **ret_vm,
 	if (site_ask_vm(ctl, name, ret_vm, ret_error))
 		return field_lists(json_object_get(*ret_vm, "tags"), TAG) ||
 		       site_refuse(ret_error, "exists",
-				   "%s lacks the tag " TAG ", so it is no VM of "
-				   "a test, and is left alone: clusterctl vm rename frees its name",
+				   "%s lacks the tag " TAG ", so it is not a test VM and is left "
+				   "alone: free up the name with clusterctl vm rename",
 				   name);
 	if (ret_error->exit != EXIT_NO_SUCH)
 		return false;
@@ -128,10 +128,10 @@ static bool is_that_test(const json_t *vm, const struct copy *copy, const char *
 
 	if (strncmp(field_text(vm, "notes"), begin, strlen(begin)) != 0)
 		return site_refuse(ret_error, "exists",
-				   "another test is under way (%s): clusterctl "
-				   "replica test-end %s first",
+				   "another test is in progress (%s): run clusterctl replica "
+				   "test-end %s first",
 				   field_text(vm, "notes"), copy->name);
-	ctl_say("%s is there already: %s", field_text(vm, "name"), field_text(vm, "notes"));
+	ctl_say("%s already exists: %s", field_text(vm, "name"), field_text(vm, "notes"));
 	return true;
 }
 
@@ -157,7 +157,8 @@ int cmd_replica_test(struct ctl *ctl, const struct cli_call *call)
 		ctl_say("%s would start %s", name, network);
 		return ctl->json ? ctl_print_json(json_pack("{s:s}", "vm", name)) : EXIT_OK;
 	}
-	ctl_say("%s starts %s; clusterctl replica test-end %s removes it.", name, network,
+	ctl_say("%s is starting %s; to remove it, run clusterctl replica test-end %s.",
+		name, network,
 		copy->name);
 	return change_command(ctl, "vm_want",
 			      json_pack("{s:s,s:s}", "name", name, "wanted", "running"),
@@ -209,7 +210,7 @@ int cmd_replica_test_end(struct ctl *ctl, const struct cli_call *call)
 	if (vm && !cli_has(call, "plan"))
 		return site_stop_vm(ctl, name, true, &error) ? remove_with_disks(ctl, name)
 							     : ctl_fail(ctl, &error);
-	ctl_say(vm ? "%s would be switched off, and removed with its disks"
-		   : "There is no %s: no test is under way", name);
+	ctl_say(vm ? "%s would be powered off and removed with its disks"
+		   : "%s does not exist: no test is in progress", name);
 	return ctl->json ? ctl_print_json(json_pack("{s:s}", "vm", name)) : EXIT_OK;
 }

@@ -30,7 +30,7 @@ struct copying {
 
 static bool copy_distrust(const struct copying *copying)
 {
-	buf_append_str(copying->why, "the answer does not fit the disk");
+	buf_append_str(copying->why, "the reply from the source does not match the disk");
 	return false;
 }
 
@@ -57,7 +57,7 @@ static bool block_checksum(struct copying *copying, uint64_t block, char *ret)
 	if (!copying->block[0] && memcmp(copying->block, copying->block + 1, length - 1) == 0)
 		return true;
 	if (gnutls_hash_fast(GNUTLS_DIG_SHA256, copying->block, length, sum) < 0) {
-		buf_append_str(copying->why, "GnuTLS computes no SHA-256 here");
+		buf_append_str(copying->why, "GnuTLS cannot compute SHA-256 on this node");
 		return false;
 	}
 	for (size_t i = 0; i < sizeof(sum); i++)
@@ -178,7 +178,7 @@ static bool copy_take_size(struct copying *copying, const json_t *opened)
 
 	copying->size = (uint64_t)field_number(opened, "size");
 	if (!copying->size || copying->size > (uint64_t)WARM_BLOCKS_MAX * WARM_BLOCK) {
-		buf_append_str(copying->why, "it is empty, or larger than 64 TiB");
+		buf_append_str(copying->why, "the disk is empty, or larger than 64 TiB");
 		return false;
 	}
 	copying->blocks = (copying->size + WARM_BLOCK - 1) / WARM_BLOCK;
@@ -187,7 +187,8 @@ static bool copy_take_size(struct copying *copying, const json_t *opened)
 		       : copying->changed.len != 0)
 		return copy_distrust(copying);
 	if (copying->file.size && !has_size)
-		ctl_say("%s had %s, and has %s now: so has its copy", copying->pass->disk->name,
+		ctl_say("%s changed size from %s to %s: its copy is resized to match",
+			copying->pass->disk->name,
 			text_format_bytes(was, copying->file.size),
 			text_format_bytes(is, copying->size));
 	return copy_file_begin(&copying->file, copying->size, !is_tracked);

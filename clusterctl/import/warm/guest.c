@@ -78,8 +78,9 @@ static const char *guest_choose_format(const struct import *import, const char *
 		if (access(path, F_OK) != 0)
 			continue;
 		if (strcmp(formats[i], "raw") == 0 && strcmp(import->disk_format, "qcow2") == 0)
-			ctl_say("- the copy of %s was begun as a raw image, and stays one: "
-				"clusterctl vm disk track converts it when the VM runs here", disk);
+			ctl_say("- the copy of %s was started as a raw image and stays raw: "
+				"convert it with clusterctl vm disk track once the VM runs here",
+				disk);
 		return formats[i];
 	}
 	return import->disk_format;
@@ -99,8 +100,8 @@ static const struct warm_disk *guest_add_disk(struct warm_guest *guest, const ch
 		fits &= strcmp(guest->disks[i].file, file) != 0;
 	if (!fits) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "a disk '%s' is not taken: a guest has at most %d, "
-					    "each with a name of its own like vda",
+					    "cannot import disk '%s': a guest can have at most %d "
+					    "disks, each with a unique name like vda",
 					    name, IMPORT_DISKS_MAX);
 		return NULL;
 	}
@@ -212,9 +213,9 @@ static int guest_import_described(struct warm_guest *guest, struct import *impor
 		return ctl_fail(import->ctl, &error);
 	for (size_t i = 0; i < described->nics_n; i++)
 		if (told.bridges[i] && !described->nics[i].pci_slot)
-			ctl_say("- its network card %s keeps that address, but not its place in "
-				"the machine: the guest may give it another name, so bind fixed "
-				"addresses to the MAC address before it moves",
+			ctl_say("- its network card %s keeps its MAC address, but not its slot: "
+				"the guest may rename the interface, so bind static IP addresses "
+				"to the MAC address before the move",
 				described->nics[i].mac);
 	return import_images(import, &told);
 }

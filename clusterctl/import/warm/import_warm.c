@@ -95,8 +95,9 @@ static bool warm_choose_volume(struct warm *warm, struct ctl_error *ret_error)
 		if (field_is(volume, "target", import->volume) &&
 		    !new_disk_volume_is_mounted(volume)) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-						    "the volume %s is not mounted on this node: "
-						    "clusterctl volume list tells where it is",
+						    "volume %s is not mounted on this node: "
+						    "clusterctl volume list shows where it is "
+						    "mounted",
 						    field_text(volume, "name"));
 			return false;
 		}
@@ -128,8 +129,8 @@ static bool warm_read_progress(struct warm *warm, struct ctl_error *ret_error)
 	if (field_is(warm->progress, "guest", guest))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-				    "a warm import under this name was begun from %s: name that "
-				    "source, or give this VM another name (--name)",
+				    "a warm import under this name was started from %s: specify "
+				    "that source, or give this VM another name (--name)",
 				    field_text(warm->progress, "guest"));
 	return false;
 }
@@ -156,8 +157,9 @@ static bool warm_check_place(const struct warm *warm, struct ctl_error *ret_erro
 		return true;
 	if (field_true(warm->first, "barred") && access(kept, F_OK) == 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "%s holds the disks of a finished import, which the "
-					    "cluster has not got yet: clusterctl vm add %s",
+					    "%s holds the disks of a finished import that has not "
+					    "been added to the cluster yet: run clusterctl vm add "
+					    "%s",
 					    place, kept);
 	else
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists", STAGING_PLACE_TAKEN, place);
@@ -179,8 +181,9 @@ static bool warm_check_volume(const struct warm *warm, struct ctl_error *ret_err
 		if (access(work, F_OK) < 0)
 			continue;
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "a warm import of %s was begun with --volume %s: go on "
-					    "with that, or --abandon it there",
+					    "a warm import of %s was started with --volume %s: use "
+					    "that volume to continue the import, or to cancel it "
+					    "with --abandon",
 					    warm->guest.name, field_text(volume, "name"));
 		return false;
 	}
@@ -230,7 +233,7 @@ static bool warm_look(struct warm *warm, const struct warm_disk *disk, uint64_t 
 	*full += size > there ? size - there : 0;
 	if (!warm->is_plan)
 		return true;
-	ctl_say("%s: %s, with at most %s of data; its copy has %s", disk->name,
+	ctl_say("%s: %s, with at most %s of data; its copy holds %s", disk->name,
 		text_format_bytes(texts[0], size), text_format_bytes(texts[1], data),
 		text_format_bytes(texts[2], there));
 	json_array_append_new(warm->reports,
@@ -263,8 +266,8 @@ static void warm_say_report(const json_t *report)
 		text_format_bytes(texts[0], (uint64_t)field_number(report, "size_bytes")),
 		text_format_bytes(texts[1], (uint64_t)field_number(report, "read_bytes")),
 		text_format_bytes(texts[2], (uint64_t)field_number(report, "copied_bytes")),
-		field_is(report, "method", "tracked") ? "its changes were tracked"
-						      : "all was compared: ",
+		field_is(report, "method", "tracked") ? "change tracking was used"
+						      : "the whole disk was compared: ",
 		field_text(report, "why"));
 }
 
@@ -329,8 +332,9 @@ static bool warm_check_off(const struct warm *warm, const json_t *seen, struct c
 {
 	if (!field_true(seen, "off"))
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-					    "%s still runs on %s: shut it down there, and repeat "
-					    "this; without --finish it is copied while it runs",
+					    "%s is still running on %s: shut it down there and "
+					    "repeat this command, or omit --finish to copy it "
+					    "while it runs",
 					    warm->called, warm->home);
 	else if (*field_text(seen, "objection"))
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state", "%s on %s: %s",
@@ -347,8 +351,9 @@ static bool warm_check_own_bar(const struct warm *warm, struct ctl_error *ret_er
 	if (!field_true(warm->first, "barred") || field_true(warm->progress, "barred"))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-				    "%s cannot start on %s, and not because of this import, so it "
-				    "may run elsewhere. If it does not, type there: %s",
+				    "%s is blocked from starting on %s, but not by this import; it "
+				    "may already be running elsewhere. If it is not, run this on "
+				    "the source host: %s",
 				    warm->called, warm->home, field_text(warm->first, "unbar"));
 	return false;
 }
@@ -366,10 +371,10 @@ static bool warm_check_at_rest(const struct warm *warm, struct ctl_error *ret_er
 	if (ok && (*touched || !field_true(seen, "barred") ||
 		   !field_is(seen, "text", field_text(warm->first, "text")))) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-					    "%s on %s was changed during the last pass (%s): leave "
-					    "it alone there, and repeat this",
+					    "%s on %s was changed during the last pass (%s): make "
+					    "no more changes there, and repeat this command",
 					    warm->called, warm->home,
-					    *touched ? touched : "its description");
+					    *touched ? touched : "its configuration");
 		ok = false;
 	}
 	json_decref(seen);
@@ -378,8 +383,8 @@ static bool warm_check_at_rest(const struct warm *warm, struct ctl_error *ret_er
 
 static void warm_say_bar(const struct warm *warm)
 {
-	ctl_say("%s cannot start on %s any more, and its disks there are as it left them. To go "
-		"back, make sure that it does not run here, and type there: %s",
+	ctl_say("%s can no longer start on %s, and its disks there are unchanged. To go back, make "
+		"sure that it is not running here, and run this on the source host: %s",
 		warm->called, warm->home, field_text(warm->first, "unbar"));
 }
 
@@ -417,14 +422,15 @@ static int warm_add_vm(struct warm *warm, struct import *import)
 static void warm_say_next(const struct warm *warm)
 {
 	if (warm->is_plan && warm->is_last)
-		ctl_say("%s would be barred from starting on %s, copied a last time, and added",
+		ctl_say("%s would be blocked from starting on %s, copied one last time, and added "
+			"to the cluster",
 			warm->called, warm->home);
 	else if (warm->is_plan)
 		ctl_say("The disks would be copied to %s; the guest would stay where it is",
 			warm->work);
 	else
-		ctl_say("%s stays on %s. Repeat this as often as you like; then shut it down "
-			"there, and repeat it with --finish.",
+		ctl_say("%s stays on %s. Repeat this command as often as you like; then shut the "
+			"guest down there, and repeat the command with --finish.",
 			warm->called, warm->home);
 }
 
@@ -467,9 +473,9 @@ static bool warm_check_twin(struct warm *warm, struct ctl_error *ret_error)
 	twin = warm_guest_twin(&warm->guest, warm->import->vms);
 	if (twin)
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "the VM %s of the cluster has the uuid or a MAC "
-					    "address of %s: it is imported already, or one of the "
-					    "two needs another",
+					    "the cluster's VM %s has the same UUID or MAC address "
+					    "as %s: either the guest is already imported, or one "
+					    "of the two needs a new UUID or MAC address",
 					    twin, warm->called);
 	return !twin;
 }
@@ -508,8 +514,8 @@ static bool warm_release_guest(struct warm *warm, struct ctl_error *ret_error)
 	if (!warm_ask(warm, "", ctl_request("forget"), &forgotten, ret_error))
 		return false;
 	if (*field_text(forgotten, "left"))
-		ctl_say("It keeps checkpoints, which virsh checkpoint-delete removes while it "
-			"runs: %s",
+		ctl_say("The source guest still has checkpoints; remove them with virsh "
+			"checkpoint-delete while it is running: %s",
 			field_text(forgotten, "left"));
 	json_decref(forgotten);
 	return true;
@@ -525,10 +531,11 @@ static int warm_abandon(struct warm *warm)
 		return ctl_fail(import->ctl, &error);
 	if (!warm_connect(warm, &error)) {
 		if (!name) {
-			ctl_say("With --name, the copies are removed without asking the old home.");
+			ctl_say("Add --name to remove the copies without contacting the source "
+				"host.");
 			return ctl_fail(import->ctl, &error);
 		}
-		ctl_say("Warning: nothing is undone at the old home: %s", error.text);
+		ctl_say("Warning: nothing was undone on the source host: %s", error.text);
 		ctl_error_free(&error);
 		json_decref(steal_ptr(warm->first));
 		warm->guest.name = mem_strdup(name);
@@ -556,10 +563,11 @@ static bool warm_read_call(struct warm *warm, struct ctl_error *ret_error)
 
 	if (warm_source_parse(warm->address, &warm->source, &why) == 0) {
 		if (!warm->called || cli_word(call, 1))
-			buf_append_str(&why, "--warm takes one guest: a domain of libvirt, the "
-					     "number in Proxmox VE, or the path of a .vmx on ESXi");
+			buf_append_str(&why,
+				       "--warm requires exactly one guest: a libvirt domain, a "
+				       "Proxmox VE VM ID, or the path of a .vmx file on ESXi");
 		else if (cli_has(call, "abandon") && (warm->is_last || cli_has(call, "print")))
-			buf_printf(&why, "--abandon and --%s exclude each other",
+			buf_printf(&why, "--abandon and --%s cannot be used together",
 				   warm->is_last ? "finish" : "print");
 	}
 	if (why.len) {

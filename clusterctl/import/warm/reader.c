@@ -42,7 +42,7 @@ static bool reader_explain_end(const struct warm_reader *reader, struct buf *why
 		if (*at != '\n' && (*at < ' ' || *at > '~'))
 			*at = '?';
 	line = strrchr(text, '\n');
-	buf_printf(why, "the connection has ended%s%s", *text ? ": " : "", line ? line + 1 : text);
+	buf_printf(why, "the connection was closed%s%s", *text ? ": " : "", line ? line + 1 : text);
 	return false;
 }
 
@@ -70,7 +70,7 @@ static bool reader_read_line(struct warm_reader *reader, struct buf *line, struc
 		if (byte == EOF)
 			return reader_explain_end(reader, why);
 		if (line->len == ANSWER_MAX) {
-			buf_append_str(why, "its answer is too long");
+			buf_append_str(why, "the reply from the source host is too long");
 			return false;
 		}
 		buf_append_byte(line, (uint8_t)byte);
@@ -121,7 +121,7 @@ static bool reader_await_greeting(struct warm_reader *reader, struct buf *why)
 		if (strcmp(buf_str(&line), "clusterd-warm") == 0)
 			return true;
 	}
-	buf_append_str(why, "something else than python3 answers there");
+	buf_append_str(why, "something other than python3 responded on the source host");
 	return false;
 }
 
@@ -177,7 +177,7 @@ static bool reader_read_bytes(struct warm_reader *reader, json_int_t n, struct b
 			      struct buf *why)
 {
 	if (n < 0 || n > (data ? WARM_BLOCKS_MAX : 0)) {
-		buf_append_str(why, "its answer is too long");
+		buf_append_str(why, "the reply from the source host is too long");
 		return false;
 	}
 	if (!data)
@@ -199,7 +199,7 @@ bool warm_reader_receive(struct warm_reader *reader, json_t **ret, struct buf *d
 		return false;
 	answer = json_loads(buf_str(&line), 0, NULL);
 	if (!json_is_object(answer)) {
-		buf_append_str(why, "its answer is not understood");
+		buf_append_str(why, "the reply from the source host cannot be parsed");
 	} else if (json_object_get(answer, "error")) {
 		buf_append_str(why, field_text(answer, "error"));
 	} else if (reader_read_bytes(reader, field_number(answer, "bytes"), data, why)) {

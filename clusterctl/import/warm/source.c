@@ -71,9 +71,9 @@ int warm_source_parse(const char *address, struct warm_source *ret, struct buf *
 		return 0;
 	}
 	warm_source_free(&source);
-	buf_append_str(why, "--warm takes qemu:///system, qemu+ssh://root@HOST/system, "
-			    "proxmox://root@HOST or esxi://root@HOST, also with HOST:PORT, and no "
-			    "password; keys and other options belong in ssh_config");
+	buf_append_str(why, "--warm accepts qemu:///system, qemu+ssh://root@HOST/system, "
+		       "proxmox://root@HOST or esxi://root@HOST, optionally with HOST:PORT, but "
+		       "without a password; put keys and other options in ssh_config");
 	return -EINVAL;
 }
 

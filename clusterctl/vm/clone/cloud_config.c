@@ -90,7 +90,7 @@ static int cloud_read_file(const char *path, struct buf *ret, struct buf *why)
 	return cloud_refuse(why, "%s: %s", path,
 			    r == -EFBIG			 ? "too large: the limit is 1 MiB"
 			    : r < 0 && r != -EILSEQ	 ? strerror(-r)
-			    : r == 0 && ret->len == 0	 ? "there is nothing in it"
+			    : r == 0 && ret->len == 0	 ? "the file is empty"
 							 : "not UTF-8 text");
 }
 
@@ -153,7 +153,8 @@ static int take_ssh_keys(json_t *values, const char *value, struct buf *why)
 	char *rest, *line;
 
 	if (strstr(value, "PRIVATE KEY"))
-		return cloud_refuse(why, "ssh-key is a private key: give the public one, *.pub");
+		return cloud_refuse(why,
+				    "ssh-key is a private key: specify the public key (*.pub)");
 	if (!is_public_key(value) && cloud_read_file(value, &text, why) < 0)
 		return -EINVAL;
 	rest = lines = mem_strdup(text.len ? buf_str(&text) : value);
@@ -166,8 +167,8 @@ static int take_ssh_keys(json_t *values, const char *value, struct buf *why)
 	}
 	if (!line && json_array_size(values) > before)
 		return 0;
-	return cloud_refuse(why, "%s is no list of public keys, each a line like ssh-ed25519 "
-			    "AAAA...: give the file *.pub", value);
+	return cloud_refuse(why, "%s is not a list of public keys (one per line, like ssh-ed25519 "
+			    "AAAA...): specify the *.pub file", value);
 }
 
 static const struct cloud_key {
@@ -200,7 +201,7 @@ static const struct cloud_key *cloud_find_key(const char *name, struct buf *why)
 	}
 	if (secret_name(name, strlen(name)))
 		cloud_refuse(why, "every user of this machine can read a secret on the command "
-			     "line: write it into a file for user-data=FILE");
+			     "line: put it in a file and use user-data=FILE");
 	else
 		spelling_explain("a key", name, names, ARRAY_SIZE(names), why);
 	return NULL;
@@ -305,7 +306,9 @@ static int check_gateways(const struct cloud_config *config, struct buf *why)
 		const char *gateway = json_string_value(value);
 
 		if (value_in_family(config, "gateway", family_of(gateway)) != gateway)
-			return cloud_refuse(why, "there is one gateway for IPv4, and one for IPv6");
+			return cloud_refuse(why,
+					    "only one IPv4 gateway and one IPv6 gateway are "
+					    "allowed");
 		if (!value_in_family(config, "ip", family_of(gateway)))
 			return cloud_refuse(why, "the gateway %s needs ip=ADDRESS/PREFIX of the "
 					    "same IP version", gateway);
@@ -317,11 +320,13 @@ int cloud_config_check(const struct cloud_config *config, struct buf *why)
 {
 	if (values_of(config, "user-data") &&
 	    (values_of(config, "user") || values_of(config, "ssh-key")))
-		return cloud_refuse(why, "user-data takes the place of user and ssh-key: write "
-				    "them into that file");
+		return cloud_refuse(why,
+				    "user-data cannot be combined with user or ssh-key: put them "
+				    "in the user-data file");
 	if (values_of(config, "network-config") && values_of(config, "ip"))
-		return cloud_refuse(why, "network-config takes the place of ip: write the address "
-				    "into that file");
+		return cloud_refuse(why,
+				    "network-config cannot be combined with ip: put the address in "
+				    "the network-config file");
 	if (!values_of(config, "ip") && (values_of(config, "dns") || values_of(config, "search")))
 		return cloud_refuse(why, "dns and search need ip=ADDRESS/PREFIX or ip=dhcp");
 	return check_gateways(config, why);
@@ -333,7 +338,7 @@ static void warn_of_yaml(const char *key, const char *text, struct argv *warning
 	const char *flaw = text ? yaml_blanks_flaw(text, &line) : NULL;
 
 	if (flaw)
-		argv_addf(warnings, "line %u of %s has %s where YAML takes only spaces, so "
+		argv_addf(warnings, "line %u of %s has %s where YAML allows only spaces, so "
 			  "cloud-init may ignore the whole file: correct it, and create the VM "
 			  "again", line, key, flaw);
 }
@@ -349,9 +354,10 @@ void cloud_config_warn(const struct cloud_config *config, struct argv *warnings)
 	warn_of_yaml("network-config", value_of(config, "network-config"), warnings);
 	json_array_foreach(values_of(config, "gateway"), i, gateway)
 		if (!subnet_of_gateway(config, json_string_value(gateway)))
-			argv_addf(warnings, "the gateway %s is outside the subnet of the guest, so "
-				  "older versions of cloud-init set up no route to it: check the "
-				  "address, or give network-config=FILE with an on-link route",
+			argv_addf(warnings,
+				  "the gateway %s is outside the guest's subnet, so older versions "
+				  "of cloud-init do not set up a route to it: check the address, "
+				  "or use network-config=FILE with an on-link route",
 				  json_string_value(gateway));
 }
 

@@ -12,7 +12,7 @@ bool random_uuid(char ret[DOMAIN_UUID_SIZE], struct ctl_error *ret_error)
 
 	if (getrandom(parts, sizeof(parts), 0) != (ssize_t)sizeof(parts)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "the kernel gives no random numbers: %s",
+					    "cannot get random numbers from the kernel: %s",
 					    strerror(errno));
 		return false;
 	}

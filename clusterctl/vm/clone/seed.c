@@ -43,8 +43,8 @@ bool seed_read(struct seed *seed, const struct cli_call *call, struct ctl_error 
 					    buf_str(&why));
 	else if (seed_is_asked(seed) && !subprocess_is_there(seed_tool))
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "--cloud-init needs a program that makes its image: "
-					    "apt install %s on this node",
+					    "--cloud-init needs a program to create the seed "
+					    "image: run apt install %s on this node",
 					    seed_tool);
 	else
 		return true;
@@ -71,7 +71,7 @@ static void seed_drop_earlier(struct hardware *hardware, const char *xml)
 
 		if (!disk->readonly || !boot_medium_is_seed(disk->source))
 			continue;
-		ctl_say("- its earlier seed %s is left out", disk->source);
+		ctl_say("- its previous cloud-init seed %s is left out", disk->source);
 		domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK, disk->target);
 	}
 }
@@ -86,12 +86,12 @@ static const char *seed_add(struct seed *seed, struct hardware *hardware, const 
 		domain_mac(instance, 0, new_mac);
 		mac = domain_clone_first_mac(hardware, new_mac);
 		if (!mac)
-			return "ip is for its first network card, and it has none";
+			return "ip applies to the first network card, but the VM has none";
 	}
 	seed->files = cloud_config_files(&seed->config, vm, instance, mac);
 	return domain_clone_add_seed(hardware, seed->path)
 		       ? NULL
-		       : "the bus of its first disk has no room for another drive";
+		       : "the bus of the VM's first disk has no free slot for another drive";
 }
 
 bool seed_attach(struct seed *seed, const char *vm, const char *path, char **xml,
@@ -160,7 +160,7 @@ bool seed_write(const struct seed *seed, const char *directory, struct ctl_error
 		unlink(path);
 	}
 	if (why)
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is not made: %s",
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot create %s: %s",
 					    seed->path, why);
 	return !why;
 }

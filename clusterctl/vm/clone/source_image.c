@@ -47,7 +47,7 @@ int source_image_read(const char *path, const char *format, struct image *ret, j
 				       .is_unlocked = true };
 		ret->size = (uint64_t)field_number(json_array_get(layers, 0), "virtual-size");
 	} else {
-		buf_append_str(why, "qemu-img says nothing of it that can be read");
+		buf_append_str(why, "the output of qemu-img for this image cannot be parsed");
 		r = -EBADMSG;
 	}
 	json_decref(layers);

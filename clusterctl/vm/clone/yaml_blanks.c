@@ -17,7 +17,7 @@ static const char *foreign_space_at(const char *at)
 		return "a no-break space";
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (strncmp(at, others[i], strlen(others[i])) == 0)
-			return "a special space of Unicode";
+			return "a special Unicode space";
 	return NULL;
 }
 

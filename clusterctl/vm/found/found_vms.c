@@ -188,12 +188,13 @@ static char *mend_chain(const struct found_image *image, json_t *commands)
 		const struct found_image *below = image->below;
 
 		if (!present_disk_format(image->path))
-			return mem_printf("%s cannot be read, or its name does not say its format",
+			return mem_printf("%s cannot be read, or its name does not indicate its "
+					  "format",
 					  image->path);
 		if (!image->backing)
 			return NULL;
 		if (!below)
-			return mem_printf("%s is built on %s, which is not on this volume",
+			return mem_printf("%s has the backing file %s, which is not on this volume",
 					  image->path, image->backing);
 		if (*image->backing != '/' || strcmp(image->backing, below->path) == 0 ||
 		    !present_disk_format(below->path))
@@ -204,7 +205,7 @@ static char *mend_chain(const struct found_image *image, json_t *commands)
 		put_shell_word(&line, image->path);
 		json_array_append_new(commands, json_string(buf_str(&line)));
 	}
-	return mem_printf("%s is built on too many images, or on itself", image->path);
+	return mem_printf("the backing chain of %s is too long, or contains a loop", image->path);
 }
 
 /* Snapshots name their images after the disk: vda.raw, vda.5f3a9c01.qcow2. */
@@ -306,8 +307,8 @@ static json_t *describe_folder(const struct findings *all, const json_t *found, 
 		if (!is_top(image, folder))
 			continue;
 		if (!obstacle && last && is_same_disk(last, image))
-			obstacle = mem_printf("%s and %s may be one disk at two times: move one "
-					      "away", last->path, image->path);
+			obstacle = mem_printf("%s and %s may be two versions of the same disk: "
+					      "move one away", last->path, image->path);
 		if (!obstacle && !volume_disk_is_for(all->volume))
 			obstacle = mend_chain(image, commands);
 		json_array_append_new(disks, json_string(image->path));

@@ -74,8 +74,8 @@ static const json_t *volume_with(const json_t *volumes, const char *path,
 		if (present_path_is_below(field_text(volume, "target"), path))
 			return volume;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "%s is on no volume (clusterctl volume list): clusterctl vm "
-				    "import copies a disk to one",
+				    "%s is not on a volume (clusterctl volume list): use "
+				    "clusterctl vm import to copy the disk to one",
 				    path);
 	return NULL;
 }
@@ -88,7 +88,7 @@ static bool check_is_file(const char *path, struct ctl_error *ret_error)
 	if (!error && S_ISREG(st.st_mode))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path,
-				    error ? strerror(error) : "it is no file");
+				    error ? strerror(error) : "it is not a regular file");
 	return false;
 }
 
@@ -114,8 +114,8 @@ static bool check_chain(const json_t *volume, const char *top, struct ctl_error 
 			break;
 	}
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "%s is built on %s, and must be whole on its volume: see "
-				    "clusterctl volume vms %s",
+				    "%s is based on %s, but its complete backing chain must be on "
+				    "its volume: see clusterctl volume vms %s",
 				    top, path, field_text(volume, "name"));
 	return false;
 }
@@ -135,8 +135,8 @@ bool present_disk_read(const json_t *volumes, const char *path, struct new_disk 
 	disk.format = disk.is_device ? "raw" : present_disk_format(path);
 	if (!disk.format) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "the name of %s does not say its format for sure: "
-					    "let it end in .raw or .qcow2, whichever it is",
+					    "the format of %s is not clear from its name: rename "
+					    "it to end in .raw or .qcow2, according to its format",
 					    path);
 		return false;
 	}
@@ -153,7 +153,7 @@ bool present_nvram_check(const json_t *volumes, const char *path, const char *fi
 	if (!firmware || strcmp(firmware, "uefi") == 0)
 		return volume_with(volumes, path, ret_error) && check_is_file(path, ret_error);
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "--nvram has the variables of UEFI, and does not go with "
+				    "--nvram specifies UEFI variables, and cannot be used with "
 				    "--firmware bios");
 	return false;
 }

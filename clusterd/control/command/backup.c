@@ -50,7 +50,8 @@ static int take_removal(struct command_builder *builder, const Wire__Vm *vm, boo
 		return 0;
 	}
 	if (is_lost || !text_valid_name(point, POINT_MAX))
-		return REFUSE(builder, "stale", "that is not the last backup of %s", vm->name);
+		return REFUSE(builder, "stale",
+			      "that restore point is not the latest backup of %s", vm->name);
 	text = mem_printf(MSG_BACKUP_POINT_REMOVED, point, who);
 	wire_free(steal_ptr(command->backup_ask));
 	put_note(command, WIRE__EVENT__SEVERITY__INFO, vm, text);

@@ -69,13 +69,13 @@ static const struct channel_key {
 	bool (*is_valid)(const char *text);
 	const char *form;
 } keys[] = {
-	{ "to", KIND(MAIL), PLAIN | NEEDED, is_mailboxes, "addresses with commas in between" },
-	{ "from", KIND(MAIL), PLAIN, is_mailbox, "one address" },
+	{ "to", KIND(MAIL), PLAIN | NEEDED, is_mailboxes, "a comma-separated list of addresses" },
+	{ "from", KIND(MAIL), PLAIN, is_mailbox, "a single address" },
 	{ "url", KIND(WEBHOOK) | KIND(HEARTBEAT), PLAIN | SECRET | NEEDED, outside_is_url,
-	  "like https://HOST/PATH, without blanks, user and password" },
+	  "of the form https://HOST/PATH, with no spaces, user name or password" },
 	{ "format", KIND(WEBHOOK), PLAIN, is_format, "json, text, slack or alertmanager" },
-	{ "ca", KIND(WEBHOOK) | KIND(HEARTBEAT), PLAIN, is_path, "the whole path of a file" },
-	{ "token", KIND(WEBHOOK) | KIND(HEARTBEAT), SECRET, is_word, "one word" },
+	{ "ca", KIND(WEBHOOK) | KIND(HEARTBEAT), PLAIN, is_path, "the absolute path of a file" },
+	{ "token", KIND(WEBHOOK) | KIND(HEARTBEAT), SECRET, is_word, "a single word" },
 	{ "user", KIND(WEBHOOK) | KIND(HEARTBEAT), SECRET, is_login, "NAME:PASSWORD" },
 	{ "name", KIND(PROGRAM), PLAIN | NEEDED, is_name,
 	  "the name of a program in " CLUSTERD_CONF_DIR "/notify.d" },

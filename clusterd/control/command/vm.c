@@ -174,7 +174,7 @@ static int take_os(struct command_builder *builder, Wire__Vm *vm)
 	if (error || !os || strcmp(os, "other") == 0)
 		return error;
 	if (strcmp(os, "windows") != 0)
-		return REFUSE(builder, "invalid", "os is windows or other, not '%.40s'", os);
+		return REFUSE(builder, "invalid", "os must be windows or other, not '%.40s'", os);
 	vm->is_windows = true;
 	return command_need_feature(builder, FEATURE_WINDOWS);
 }

@@ -13,28 +13,28 @@ static const struct view_field lun_fields[] = {
 	{ "size_mib", NUMBER, "its size" },
 	{ "vendor", TEXT, "the vendor of its array" },
 	{ "model", TEXT, "the model of its array" },
-	{ "paths", NUMBER, "the paths to it" },
-	{ "paths_up", NUMBER, "those of them that work" },
+	{ "paths", NUMBER, "the number of paths to the LUN" },
+	{ "paths_up", NUMBER, "the number of working paths" },
 	{ "content", WORD,
-	  "what is on it; `silent`: it does not answer, `volume`: one of this cluster, `foreign`: "
-	  "one of another cluster" },
-	{ "what", TEXT, "that in words, or what is wrong with it" },
+	  "what the LUN contains; `silent`: it does not respond, `volume`: a volume of this "
+	  "cluster, `foreign`: a volume of another cluster" },
+	{ "what", TEXT, "a description of the content, or of the LUN's problem" },
 	{ "use", TEXT, "what uses it on the node; `\"\"`: nothing" },
 	{ "volume", NUMBER, "the id of the volume whose header is on it; 0: none" },
 	{ "no_reservations", BOOLEAN,
-	  "it has no persistent reservations, so it can cut off no node" },
-	{ "no_abort", BOOLEAN, "it has no PREEMPT AND ABORT" },
-	{ "cache", TEXT, "its cache for writes, such as `write back`" },
-	{ "command_s", NUMBER, "how long the node waits for its answer" },
-	{ "lost_path_s", NUMBER, "the same for a lost path, by iSCSI" },
-	{ "several_cards", BOOLEAN, "by iSCSI: its one path uses several network cards" },
+	  "the LUN lacks persistent reservations, so no node can be cut off from it" },
+	{ "no_abort", BOOLEAN, "the LUN does not support PREEMPT AND ABORT" },
+	{ "cache", TEXT, "its write cache mode, such as `write back`" },
+	{ "command_s", NUMBER, "the node's command timeout for the LUN" },
+	{ "lost_path_s", NUMBER, "for iSCSI, the timeout for a lost path" },
+	{ "several_cards", BOOLEAN, "for iSCSI: its only path uses several network cards" },
 	{ 0 },
 };
 static const struct view_table lun_table = { "LUN", &wire__seen_lun__descriptor, lun_fields };
 
 static const struct view_field finding_fields[] = {
-	{ "name", TEXT, "what was looked at" },
-	{ "of", TEXT, "of what, such as a directory" },
+	{ "name", TEXT, "what was checked" },
+	{ "of", TEXT, "the object that was checked, such as a directory" },
 	{ "value", TEXT, "what was found" },
 	{ 0 },
 };
@@ -55,13 +55,13 @@ static json_t *log_part_gzip(const struct view *view)
 }
 
 static const struct view_field log_part_fields[] = {
-	{ "turn", NUMBER, "that of the request which it answers" },
+	{ "turn", NUMBER, "the `turn` of the request that this part answers" },
 	{ "gzip", TEXT,
 	  "the end of the text before the skipped bytes: gzip, padded with zeros, in base32",
 	  log_part_gzip },
-	{ "size", NUMBER, "the bytes of the whole text" },
-	{ "crc", NUMBER, "its CRC-32C; parts belong together if it is the same" },
-	{ "truncated", BOOLEAN, "a limit has cost the text its oldest lines" },
+	{ "size", NUMBER, "the size of the complete text, in bytes" },
+	{ "crc", NUMBER, "the text's CRC-32C; parts with the same checksum belong together" },
+	{ "truncated", BOOLEAN, "the oldest lines were dropped because of a limit" },
 	{ 0 },
 };
 static const struct view_table log_part_table = { "Part of a log", &wire__log_part__descriptor,
@@ -69,13 +69,13 @@ static const struct view_table log_part_table = { "Part of a log", &wire__log_pa
 
 static const struct view_field answer_fields[] = {
 	{ "node_name", TEXT, "the node", view_added },
-	{ "answered", BOOLEAN, "it has answered; if not, the other fields are missing",
+	{ "answered", BOOLEAN, "the node has answered; if not, the other fields are missing",
 	  view_added },
-	{ "why", TEXT, "why it could find out nothing" },
+	{ "why", TEXT, "why the node has no results" },
 	{ "luns", OBJECTS, "only for `devices`: the LUNs that it sees", .of = &lun_table },
 	{ "left_out", NUMBER, "how many more LUNs there are" },
-	{ "findings", OBJECTS, "what it has found out", .of = &finding_table },
-	{ "log", OBJECT, "only for `log`: the part", .of = &log_part_table },
+	{ "findings", OBJECTS, "the node's findings", .of = &finding_table },
+	{ "log", OBJECT, "only for `log`: the requested part of the log", .of = &log_part_table },
 	{ 0 },
 };
 const struct view_table view_answer = { "Answer of a node", &wire__seen__descriptor,
@@ -85,21 +85,22 @@ const struct view_table view_answer = { "Answer of a node", &wire__seen__descrip
 
 static const struct view_field result_fields[] = {
 	{ "check", TEXT, "the id of the check" },
-	{ "failed", BOOLEAN, "it failed; else it only warns" },
+	{ "failed", BOOLEAN, "the check failed; otherwise this is only a warning" },
 	{ "detail", TEXT, "what was found" },
 	{ "nodes", NUMBERS, "ids of the nodes concerned; empty: none in particular" },
-	{ "failing", NUMBERS, "ids of those of them for which it failed" },
+	{ "failing", NUMBERS, "ids of the nodes on which the check failed" },
 	{ 0 },
 };
 static const struct view_table result_table = { "Result", &wire__check_result__descriptor,
 						result_fields };
 
 static const struct view_field validation_fields[] = {
-	{ "at_ms", NUMBER, "when it was made" },
-	{ "who", TEXT, "who made it" },
-	{ "kinds", TEXTS, "the kinds of checks that were made" },
+	{ "at_ms", NUMBER, "when the validation ran" },
+	{ "who", TEXT, "who ran it" },
+	{ "kinds", TEXTS, "the kinds of checks that were run" },
 	{ "passed", NUMBER, "how many checks passed" },
-	{ "results", OBJECTS, "the others; nodes that took no part keep their earlier results",
+	{ "results", OBJECTS,
+	  "the checks that did not pass; nodes that did not take part keep their earlier results",
 	  .of = &result_table },
 	{ 0 },
 };
@@ -112,7 +113,7 @@ static const struct view_field setting_fields[] = {
 	{ "name", TEXT, "its name" },
 	{ "value", TEXT, "its value" },
 	{ "default", TEXT, "its default" },
-	{ "set", BOOLEAN, "it was set, even if to the default" },
+	{ "set", BOOLEAN, "it was set explicitly, even if to the default" },
 	{ "unit", TEXT, "its unit" },
 	{ "help", TEXT, "what it does" },
 	{ 0 },

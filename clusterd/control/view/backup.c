@@ -19,30 +19,30 @@
 #include "wire/message.h"
 
 static const struct view_field point_fields[] = {
-	{ "point", TEXT, "its directory below the store" },
-	{ "job", NUMBER, "the job that has made it; 0: not known" },
-	{ "at_ms", NUMBER, "the moment that it shows" },
-	{ "kind", WORD, "whether all was copied, compared, or known from a bitmap of changes" },
+	{ "point", TEXT, "its directory in the backup store" },
+	{ "job", NUMBER, "the job that created it; 0: unknown" },
+	{ "at_ms", NUMBER, "the time at which the VM's state was captured" },
+	{ "kind", WORD, "the method: a full copy, a comparison, or a bitmap of changed blocks" },
 	{ "frozen", BOOLEAN, "the guest's file systems were frozen for it" },
-	{ "read_bytes", NUMBER, "read from the VM's disks" },
-	{ "stored_bytes", NUMBER, "written to the store, or sent to a peer" },
+	{ "read_bytes", NUMBER, "bytes read from the VM's disks" },
+	{ "stored_bytes", NUMBER, "bytes written to the backup store, or sent to a peer" },
 	{ 0 },
 };
-const struct view_table view_point_table = { "Point of a backup", &wire__backup_point__descriptor,
+const struct view_table view_point_table = { "Restore point", &wire__backup_point__descriptor,
 					     point_fields };
 
 static const struct view_field job_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "op", NUMBER, "the id of its operation" },
-	{ "state", WORD, "how far it is" },
-	{ "since_ms", NUMBER, "when that began" },
-	{ "node", NUMBER, "the id of the node that writes to the store; 0: none yet" },
+	{ "state", WORD, "the job's current state" },
+	{ "since_ms", NUMBER, "when it entered that state" },
+	{ "node", NUMBER, "the id of the node that writes to the backup store; 0: none yet" },
 	{ "node_name", NODE_NAME, "that node's name", .from = "node" },
-	{ "done", NUMBER, "bytes that are copied" },
-	{ "total", NUMBER, "of how many; 0: not known yet" },
+	{ "done", NUMBER, "bytes copied so far" },
+	{ "total", NUMBER, "total bytes to copy; 0: not known yet" },
 	{ 0 },
 };
-static const struct view_table job_table = { "Job of a backup", &wire__backup_job__descriptor,
+static const struct view_table job_table = { "Backup job", &wire__backup_job__descriptor,
 					     job_fields };
 
 static json_t *view_backup_store(const struct view *view)
@@ -71,17 +71,18 @@ static json_t *view_backup_overdue(const struct view *view)
 }
 
 static const struct view_field backup_fields[] = {
-	{ "schedule", TEXT, "when (`backup`); `\"\"`: only when asked" },
+	{ "schedule", TEXT, "the schedule (`backup`); `\"\"`: only on request" },
 	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
 	  view_backup_store },
-	{ "keep", TEXT, "how many are kept (`backup_keep`)", view_backup_keep },
-	{ "last", OBJECT, "the last good one that was made; `null`: none",
+	{ "keep", TEXT, "how many restore points are kept (`backup_keep`)", view_backup_keep },
+	{ "last", OBJECT, "the last successful backup; `null`: none",
 	  .of = &view_point_table },
-	{ "spoilt", TEXT, "why that is of no use after all; `\"\"`: nothing is known" },
-	{ "overdue", BOOLEAN, "it has a schedule, and that one is spoilt or older than twice its "
-	  "interval", view_backup_overdue },
+	{ "spoilt", TEXT, "why that backup turned out to be unusable; `\"\"`: no known problem" },
+	{ "overdue", BOOLEAN,
+	  "the VM has a schedule, and its last backup is damaged or older than twice the interval",
+	  view_backup_overdue },
 	{ "problem", TEXT, "what went wrong in the last job; `\"\"`: nothing", .from = "text" },
-	{ "job", OBJECT, "the one under way; `null`: none", .of = &job_table },
+	{ "job", OBJECT, "the job in progress; `null`: none", .of = &job_table },
 	{ 0 },
 };
 const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backup__descriptor,

@@ -7,18 +7,18 @@
 #include "clusterd/core/backup/cluster_backup.h"
 
 static const struct view_field cluster_backup_fields[] = {
-	{ "enabled", BOOLEAN, "it is made by its schedule" },
-	{ "seal", TEXT, "its key, encrypted by the secret key of the nodes" },
-	{ "store", TEXT, "the volume that it goes to; `\"\"`: there is none" },
+	{ "enabled", BOOLEAN, "scheduled cluster backups are enabled" },
+	{ "seal", TEXT, "the backup key, encrypted with the nodes' secret key" },
+	{ "store", TEXT, "the volume that stores the backups; `\"\"`: none" },
 	{ "keep", TEXT, "the setting `cluster_backup.keep`" },
-	{ "last_ms", NUMBER, "when the last good one was made; 0: none" },
-	{ "due_ms", NUMBER, "the moment of its schedule that still needs one; 0: none" },
-	{ "warning", TEXT, "a sentence if it is missing, has failed or is overdue" },
+	{ "last_ms", NUMBER, "when the last good backup was created; 0: none" },
+	{ "due_ms", NUMBER, "the scheduled time of a backup that is still due; 0: none" },
+	{ "warning", TEXT, "a warning if the backup is missing, has failed or is overdue" },
 	{ "restored_ms", NUMBER, "the date of the records that were last restored; 0: none" },
 	{ "restored_at_ms", NUMBER, "when they were restored; 0: never" },
 	{ 0 },
 };
-const struct view_table view_cluster_backup_table = { "Backup of the cluster", NULL,
+const struct view_table view_cluster_backup_table = { "Cluster backup", NULL,
 						      cluster_backup_fields };
 
 json_t *view_cluster_backup(const struct view *view)

@@ -15,14 +15,16 @@ static const struct view_field target_fields[] = {
 	{ "plug", TEXT, "the node's plug or name on the device" },
 	{ "tested_ms", NUMBER, "when the last test for this node succeeded; 0: it did not" },
 	{ "failed_ms", NUMBER, "when the last test for this node failed; 0: it did not" },
-	{ "switched_ms", NUMBER, "when the device last cut the node's power; 0: it has not" },
-	{ "unswitched_ms", NUMBER, "when it was to do so in a test, and failed; 0: it has not" },
+	{ "switched_ms", NUMBER, "when the device last cut the node's power; 0: never" },
+	{ "unswitched_ms", NUMBER,
+	  "when the device failed to cut the power in a test; 0: no failure" },
 	{ "wrong_ms", NUMBER,
-	  "not 0: the plug may be another machine's, and proves nothing until a test succeeds" },
+	  "if not 0, the plug may belong to another machine, and is not trusted until a test "
+	  "succeeds" },
 	{ 0 },
 };
 static const struct view_field target_internal[] = {
-	{ "told", NUMBERS, "digests of the failures that events have told" },
+	{ "told", NUMBERS, "digests of the failures already reported in events" },
 	{ "told_asked", BOOLEAN, "the last call only asked whether the node is off" },
 	{ 0 },
 };
@@ -52,13 +54,13 @@ static const struct view_field fence_fields[] = {
 	{ "name", TEXT, "its name" },
 	{ "agent", TEXT, "its fence agent, such as `fence_ipmilan`" },
 	{ "params", OBJECTS, "the agent's parameters, without secrets", .of = &param_table },
-	{ "has_secret", BOOLEAN, "it has a password or the like", view_fence_has_secret },
+	{ "has_secret", BOOLEAN, "it has a password or another secret", view_fence_has_secret },
 	{ "targets", OBJECTS, "the nodes that it can fence", .of = &target_table },
 	{ "node_names", TEXTS, "their names, in the same order", view_fence_nodes },
-	{ "timeout_s", NUMBER, "how long one call may take; 0: the setting" },
+	{ "timeout_s", NUMBER, "the timeout for one call; 0: the cluster setting applies" },
 	{ "tested_ms", NUMBER, "when its last test succeeded; 0: it failed, or there was none" },
 	{ "test_result", TEXT, "the result of its last test" },
-	{ "test_node", NUMBER, "the id of the node of that test; 0: never tested" },
+	{ "test_node", NUMBER, "the id of the node that was last tested; 0: never tested" },
 	{ 0 },
 };
 const struct view_table view_fence = { "Fence device", &wire__fence__descriptor, fence_fields };

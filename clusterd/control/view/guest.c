@@ -13,10 +13,10 @@ static const struct view_field guest_address_fields[] = {
 	{ "interface", TEXT, "the guest's name for the network card" },
 	{ "mac", TEXT, "its MAC address" },
 	{ "address", TEXT, "an IPv4 or IPv6 address" },
-	{ "prefix", NUMBER, "the length of its prefix" },
+	{ "prefix", NUMBER, "its prefix length" },
 	{ 0 },
 };
-static const struct view_table guest_address_table = { "Address of a guest",
+static const struct view_table guest_address_table = { "Guest address",
 						       &wire__guest_facts__address__descriptor,
 						       guest_address_fields };
 
@@ -24,22 +24,22 @@ static const struct view_field file_system_fields[] = {
 	{ "mount", TEXT, "where it is mounted" },
 	{ "type", TEXT, "`ext4`, `NTFS`, …" },
 	{ "size_mib", NUMBER, "its size; 0: unknown" },
-	{ "used_mib", NUMBER, "how much of that is used" },
+	{ "used_mib", NUMBER, "the space in use" },
 	{ 0 },
 };
-static const struct view_table file_system_table = { "File system of a guest",
+static const struct view_table file_system_table = { "Guest file system",
 						     &wire__guest_facts__file_system__descriptor,
 						     file_system_fields };
 
 static const struct view_field guest_fields[] = {
-	{ "told_ms", NUMBER, "when the guest said this" },
+	{ "told_ms", NUMBER, "when the guest reported this" },
 	{ "os", TEXT, "its operating system" },
-	{ "kernel", TEXT, "the release of its kernel" },
+	{ "kernel", TEXT, "its kernel release" },
 	{ "host_name", TEXT, "its host name" },
 	{ "addresses", OBJECTS, "up to 16 addresses, without loopback and link-local ones",
 	  .of = &guest_address_table },
 	{ "file_systems", OBJECTS, "up to 16 file systems", .of = &file_system_table },
-	{ "cut", BOOLEAN, "it has named more addresses or file systems" },
+	{ "cut", BOOLEAN, "the guest reported more addresses or file systems than are listed" },
 	{ 0 },
 };
 const struct view_table view_guest_table = { "Guest", &wire__guest_facts__descriptor,
@@ -60,12 +60,14 @@ static json_t *view_trouble_next(const struct view *view)
 }
 
 static const struct view_field trouble_fields[] = {
-	{ "state", WORD, "whether it hangs; unwatched until its guest agent answers in this boot" },
-	{ "hangs", NUMBER, "how often it hung since it was last well for an hour" },
-	{ "climbed", NUMBER, "how many rungs of `on_hang` that has used up" },
-	{ "next", TEXT, "the next rung that does more than tell; `\"\"`: none", view_trouble_next },
-	{ "found_ms", NUMBER, "when it was last found to hang; 0: never" },
-	{ "by_watchdog", BOOLEAN, "its watchdog found that, not the silence of its guest agent" },
+	{ "state", WORD, "whether the guest is hung; after each boot it is unwatched until its "
+	  "guest agent responds" },
+	{ "hangs", NUMBER, "the number of hangs since the guest was last healthy for an hour" },
+	{ "climbed", NUMBER, "how many steps of `on_hang` have been used" },
+	{ "next", TEXT, "the next step other than `tell`; `\"\"`: none", view_trouble_next },
+	{ "found_ms", NUMBER, "when a hang was last detected; 0: never" },
+	{ "by_watchdog", BOOLEAN,
+	  "the hang was detected by the watchdog, not by a guest agent timeout" },
 	{ "capture", TEXT, "the node and the files of the last capture, or why there are none" },
 	{ 0 },
 };

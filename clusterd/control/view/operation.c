@@ -94,7 +94,7 @@ static json_t *view_operation_text(const struct view *view)
 static const struct view_field mark_fields[] = {
 	{ "what", TEXT, "what happened" },
 	{ "at_ms", NUMBER, "when" },
-	{ "node", NUMBER, "the id of the node where; 0: none" },
+	{ "node", NUMBER, "the id of the node where it happened; 0: none" },
 	{ 0 },
 };
 static const struct view_table mark_table = { "Step", &wire__mark__descriptor, mark_fields };
@@ -102,15 +102,16 @@ static const struct view_table mark_table = { "Step", &wire__mark__descriptor, m
 static const struct view_field progress_fields[] = {
 	{ "name", TEXT, "the VM; only in the answer to `progress`", view_added },
 	{ "total", NUMBER, "memory to copy, in bytes; or data of a disk that is moved or merged" },
-	{ "done", NUMBER, "so much of that was copied" },
-	{ "rate", NUMBER, "how fast, in bytes per second" },
-	{ "pass", NUMBER, "how often the memory was gone through, as the guest changes it" },
-	{ "eta_ms", NUMBER, "how long the rest takes, about; 0: unknown" },
-	{ "paused_ms", NUMBER, "when the guest was paused for the end; 0: it runs" },
+	{ "done", NUMBER, "bytes copied so far" },
+	{ "rate", NUMBER, "the transfer rate, in bytes per second" },
+	{ "pass", NUMBER, "the number of passes over the memory, which the guest keeps changing" },
+	{ "eta_ms", NUMBER, "the estimated time remaining; 0: unknown" },
+	{ "paused_ms", NUMBER, "when the guest was paused for the switchover; 0: it is running" },
 	{ "foreseen_ms", NUMBER, "how long the copy was expected to take; 0: unknown" },
 	{ "foreseen_pause_ms", NUMBER, "how long the pause was expected to be" },
 	{ "held_ms", NUMBER, "how long it has waited for other migrations" },
-	{ "of_disks", BOOLEAN, "the figures are those of local disks; the memory follows" },
+	{ "of_disks", BOOLEAN,
+	  "the figures refer to local disks; the memory is copied afterwards" },
 	{ 0 },
 };
 static json_t *view_progress_domain(const struct view *view)
@@ -162,17 +163,18 @@ static const struct view_table job_table = { "Job", &wire__job__descriptor, job_
 
 static const struct view_field operation_fields[] = {
 	{ "id", NUMBER, "its number" },
-	{ "kind", WORD, "what is done" },
-	{ "outcome", WORD, "how it ended; `running`: it has not" },
-	{ "text", TEXT, "how it ended, or what it waits for", view_operation_text },
+	{ "kind", WORD, "the kind of operation" },
+	{ "outcome", WORD, "its result; `running`: not finished yet" },
+	{ "text", TEXT,
+	  "a description of its result, or of what it is waiting for", view_operation_text },
 	{ "reason", TEXT, "who or what asked for it" },
 	{ "subject", TEXT, "the VM that it is about; for fencing, the node",
 	  view_operation_subject },
 	{ "on_name", TEXT,
 	  "the node that carries it out; for a migration, the one that the VM leaves",
 	  view_operation_on },
-	{ "begun_ms", NUMBER, "when it began" },
-	{ "ended_ms", NUMBER, "when it ended; 0: it has not" },
+	{ "begun_ms", NUMBER, "when it started" },
+	{ "ended_ms", NUMBER, "when it finished; 0: not yet" },
 	{ "vm", NUMBER, "the id of the VM; 0: none" },
 	{ "vm_name", TEXT, "its name; `\"\"` once it is removed", view_operation_vm_name },
 	{ "node", NUMBER,
@@ -191,10 +193,10 @@ static const struct view_field operation_fields[] = {
 	{ 0 },
 };
 static const struct view_field operation_internal[] = {
-	{ "incarnation", NUMBER, "the life of the node that is fenced" },
-	{ "clock_ms", NUMBER, "when the fencing began, by the cluster's clock" },
-	{ "index", NUMBER, "the log entry that began the fencing" },
-	{ "first", BOOLEAN, "a test of a device is repeated if it fails" },
+	{ "incarnation", NUMBER, "the `incarnation` of the node that is being fenced" },
+	{ "clock_ms", NUMBER, "when the fencing started, by the cluster's clock" },
+	{ "index", NUMBER, "the log entry that started the fencing" },
+	{ "first", BOOLEAN, "this device test is repeated if it fails" },
 	{ 0 },
 };
 const struct view_table view_operation = { "Operation", &wire__operation__descriptor,

@@ -11,7 +11,7 @@ enum { FAILING_MS = 3600000 };
 static const struct view_field key_fields[] = {
 	{ "name", TEXT, "its name, which the events show" },
 	{ "role", WORD, "what it allows" },
-	{ "until_ms", NUMBER, "when it ends" },
+	{ "until_ms", NUMBER, "when it expires" },
 	{ "networks", TEXTS, "where it may be used from; empty: anywhere" },
 	{ "added_ms", NUMBER, "when it was added" },
 	{ "who", TEXT, "by whom" },
@@ -46,28 +46,28 @@ static json_t *channel_waiting(const struct view *view)
 }
 
 static const struct view_field test_fields[] = {
-	{ "node", NUMBER, "the id of the node that has tried" },
+	{ "node", NUMBER, "the id of the node that ran the test" },
 	{ "node_name", NODE_NAME, "its name", .from = "node" },
-	{ "problem", TEXT, "why it has failed; `\"\"`: it has not" },
+	{ "problem", TEXT, "why the test failed; `\"\"`: it did not fail" },
 	{ 0 },
 };
-static const struct view_table test_table = { "Test of a channel", &wire__channel__test__descriptor,
+static const struct view_table test_table = { "Channel test", &wire__channel__test__descriptor,
 					      test_fields };
 
 static const struct view_field channel_fields[] = {
 	{ "name", TEXT, "its name" },
-	{ "kind", WORD, "how it tells" },
-	{ "params", OBJECT, "its keys, without secrets; `{}` except for administrators",
+	{ "kind", WORD, "how it delivers notifications" },
+	{ "params", OBJECT, "its parameters, without secrets; `{}` except for administrators",
 	  channel_params },
-	{ "has_secret", BOOLEAN, "it has a token or the like", channel_has_secret },
-	{ "sent", NUMBER, "the number of the last message that it has taken" },
-	{ "waiting", NUMBER, "how many wait for it", channel_waiting },
+	{ "has_secret", BOOLEAN, "it has a token or another secret", channel_has_secret },
+	{ "sent", NUMBER, "the number of the last delivered message" },
+	{ "waiting", NUMBER, "how many messages are waiting for delivery", channel_waiting },
 	{ "failures", NUMBER, "how often it has failed" },
-	{ "failing_ms", NUMBER, "since when it fails; 0: it does not" },
+	{ "failing_ms", NUMBER, "when it started failing; 0: it is not failing" },
 	{ "problem", TEXT, "why" },
 	{ "test", NUMBER, "the number of its last test; 0: none" },
-	{ "test_ms", NUMBER, "when that was asked for" },
-	{ "tests", OBJECTS, "its results", .of = &test_table },
+	{ "test_ms", NUMBER, "when that test was requested" },
+	{ "tests", OBJECTS, "the results of that test", .of = &test_table },
 	{ 0 },
 };
 const struct view_table view_channel = { "Channel", &wire__channel__descriptor, channel_fields };

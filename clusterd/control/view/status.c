@@ -38,13 +38,13 @@ struct status_vms {
 
 static const struct view_field forced_fields[] = {
 	{ "time_ms", NUMBER, "when" },
-	{ "who", TEXT, "who did it" },
-	{ "node", TEXT, "the node that it was done on" },
-	{ "restore", BOOLEAN, "from a backup" },
+	{ "who", TEXT, "who forced the new cluster" },
+	{ "node", TEXT, "the node on which it was forced" },
+	{ "restore", BOOLEAN, "it was restored from a backup" },
 	{ "before", TEXT, "the uuid of the old cluster" },
 	{ "last", NUMBER, "the last entry of the old log" },
 	{ "last_ms", NUMBER, "the time of that entry; 0: unknown" },
-	{ "unheard", TEXTS, "old nodes that have neither joined nor were removed" },
+	{ "unheard", TEXTS, "old nodes that have neither joined nor been removed" },
 	{ 0 },
 };
 static const struct view_table forced_table = { "Forced cluster", NULL, forced_fields };
@@ -81,7 +81,7 @@ static const struct view_field halt_fields[] = {
 	{ "op", NUMBER, "the id of the operation" },
 	{ "for_s", NUMBER, "its deadline, counted from `since_ms`; 0: none" },
 	{ "booted", BOOLEAN, "a node has booted since" },
-	{ "up", NUMBER, "the nodes that were up then, as bits" },
+	{ "up", NUMBER, "the nodes that were up at that time, as a bitmask" },
 	{ 0 },
 };
 static const struct view_table halt_table = { "Stopped cluster", &wire__halt__descriptor,
@@ -91,7 +91,7 @@ static const struct view_field disarm_fields[] = {
 	{ "who", TEXT, "who suspended it" },
 	{ "reason", TEXT, "why" },
 	{ "since_ms", NUMBER, "when" },
-	{ "left_ms", NUMBER, "for how long still" },
+	{ "left_ms", NUMBER, "the time remaining" },
 	{ 0 },
 };
 static const struct view_table disarm_table = { "Suspended fencing", NULL, disarm_fields };
@@ -114,9 +114,9 @@ static json_t *status_disarm(const struct view *view)
 }
 
 static const struct view_field ring_fields[] = {
-	{ "version", NUMBER, "its last version" },
+	{ "version", NUMBER, "the latest version of corosync.conf" },
 	{ "in_force", NUMBER, "the version that all nodes use" },
-	{ "why", TEXT, "which nodes do not use the last one, and why" },
+	{ "why", TEXT, "which nodes do not use the latest version, and why" },
 	{ 0 },
 };
 static const struct view_table ring_table = { "corosync.conf", NULL, ring_fields };
@@ -156,17 +156,18 @@ static const struct view_field cluster_fields[] = {
 	{ "uuid", TEXT, "its uuid" },
 	{ "born_ms", NUMBER, "when it was created" },
 	{ "feature_level", NUMBER, "its feature level", status_feature },
-	{ "feature_possible", NUMBER, "the highest feature level that all nodes know",
+	{ "feature_possible", NUMBER, "the highest feature level that all nodes support",
 	  status_feature_possible },
-	{ "halt", OBJECT, "while the cluster is stopped; else `null`", .of = &halt_table },
-	{ "disarm", OBJECT, "while fencing is suspended; else `null`", status_disarm,
+	{ "halt", OBJECT, "set while the cluster is stopped; else `null`", .of = &halt_table },
+	{ "disarm", OBJECT, "set while fencing is suspended; else `null`", status_disarm,
 	  &disarm_table },
 	{ "ring", OBJECT,
-	  "how far corosync.conf is; `null`: administrators write that file themselves",
+	  "the rollout state of corosync.conf; `null`: administrators maintain that file "
+	  "themselves",
 	  status_ring, &ring_table },
 	{ "forced", OBJECT,
-	  "after a new cluster was forced, until every old node has joined or was removed; else "
-	  "`null`",
+	  "set after a new cluster was forced, until every old node has joined or been removed; "
+	  "else `null`",
 	  status_forced, &forced_table },
 	{ "migration_network", TEXT, "the setting `migration.network`", status_migration_network },
 	{ 0 },
@@ -200,18 +201,19 @@ static json_t *status_node(const struct view *view)
 }
 
 static const struct view_field standing_fields[] = {
-	{ "open", BOOLEAN, "it takes part, and there is a quorum" },
+	{ "open", BOOLEAN, "the node is a member, and there is a quorum" },
 	{ "why_not", TEXT, "if not, why, and what to do" },
 	{ "leader", NUMBER, "the id of the leader; 0: none" },
 	{ "leader_name", TEXT, "the leader's name" },
-	{ "epoch", NUMBER, "the present epoch" },
+	{ "epoch", NUMBER, "the current epoch" },
 	{ "index", NUMBER, "the last log entry that the node has applied" },
 	{ "committed", NUMBER, "the last log entry that is committed" },
 	{ "agent_ok", BOOLEAN, "libvirt answers on the node" },
-	{ "disputed", TEXT, "a sentence if the records of nodes differ" },
-	{ "outside", TEXT, "a sentence if the node is not in the cluster" },
+	{ "disputed", TEXT, "a warning if the records differ between nodes" },
+	{ "outside", TEXT, "an explanation if the node is not in the cluster" },
 	{ "lease", TEXT,
-	  "with `fence.self` and without quorum: whether the node's VMs run on or were ended" },
+	  "with `fence.self` and without quorum: whether the node's VMs are still running or were "
+	  "killed" },
 	{ 0 },
 };
 static const struct view_table standing_table = { "Standing", NULL, standing_fields };
@@ -237,12 +239,12 @@ static json_t *status_standing(const struct view *view)
 
 static const struct view_field quorum_fields[] = {
 	{ "have", BOOLEAN, "enough voters are present" },
-	{ "present", NUMBER, "how many are" },
+	{ "present", NUMBER, "how many voters are present" },
 	{ "needed", NUMBER, "how many are needed" },
 	{ "voters", NUMBERS, "the ids of all voters" },
 	{ "weak", TEXT,
-	  "a sentence if neither of two nodes could go on alone, or only one node votes: why, and "
-	  "what to do" },
+	  "a warning, with cause and remedy, if neither of two nodes could continue alone, or only "
+	  "one node votes" },
 	{ 0 },
 };
 static const struct view_table quorum_table = { "Quorum", NULL, quorum_fields };
@@ -328,13 +330,13 @@ static void status_count_vm(const struct view_source *source, const Wire__Vm *vm
 }
 
 static const struct view_field vms_fields[] = {
-	{ "total", NUMBER, "how many there are" },
+	{ "total", NUMBER, "the total number of VMs" },
 	{ "protected", NUMBER, "how many are protected" },
 	{ "power_loss", NUMBER,
-	  "how many of them are even if their node loses power together with its BMC" },
+	  "how many are protected even if their node loses power together with its BMC" },
 	{ "states", OBJECT, "how many are in each `state`" },
 	{ "last_known", OBJECT,
-	  "without quorum, how many were in each when last known; else `{}`" },
+	  "without quorum, how many were last known to be in each state; else `{}`" },
 	{ "phases", OBJECT, "how many are in each `phase`" },
 	{ 0 },
 };
@@ -490,48 +492,47 @@ static json_t *status_maintenance(const struct view *view)
 
 static const struct view_field status_fields[] = {
 	VIEW_AS_OF,
-	{ "cluster", OBJECT, "the cluster; `null` until the node has learnt of one", status_cluster,
+	{ "cluster", OBJECT, "the cluster; `null` until the node has found one", status_cluster,
 	  &cluster_table },
 	{ "node", OBJECT, "the node that answers", status_node, &self_table },
-	{ "standing", OBJECT, "how that node takes part", status_standing, &standing_table },
-	{ "quorum", OBJECT, "who votes", status_quorum, &quorum_table },
+	{ "standing", OBJECT, "that node's membership state", status_standing, &standing_table },
+	{ "quorum", OBJECT, "the voters and the quorum", status_quorum, &quorum_table },
 	{ "nodes", OBJECTS, "all nodes", status_nodes, &view_node_brief },
 	{ "vms", OBJECT, "how many VMs there are", status_vms, &vms_table },
-	{ "unprotected", OBJECTS, "VMs that are not protected and should be, at most 20",
+	{ "unprotected", OBJECTS, "VMs that should be protected but are not, at most 20",
 	  status_unprotected, &unprotected_table },
 	{ "overdue_backups", OBJECTS,
 	  "VMs without a good backup for twice their interval, or whose backups keep failing or "
 	  "lack a disk, at most 20", status_backups, &unprotected_table },
-	{ "stalled_disks", OBJECTS, "VMs with a stalled snapshot or move of a disk, at most 20",
+	{ "stalled_disks", OBJECTS, "VMs with a stalled snapshot or disk move, at most 20",
 	  status_disks, &unprotected_table },
 	{ "cluster_backup", OBJECT, "the backup of the cluster's records and keys",
 	  view_cluster_backup, &view_cluster_backup_table },
 	{ "site_problems", OBJECTS,
-	  "peers that do not answer, and VMs with a problem of their replicas, at most 20",
+	  "unreachable peers and VMs with replication problems, at most 20",
 	  status_sites, &unprotected_table },
-	{ "channel_problems", OBJECTS, "channels of notifications that have failed for an hour",
+	{ "channel_problems", OBJECTS, "notification channels that have been failing for an hour",
 	  view_channel_problems, &unprotected_table },
-	{ "uplink_problems", OBJECTS, "nodes on which a bridge of VMs has no uplink",
+	{ "uplink_problems", OBJECTS, "nodes on which a bridge used by VMs has no uplink",
 	  status_uplinks, &unprotected_table },
-	{ "file_problems", OBJECTS, "VMs that miss a file which they need, at most 20",
+	{ "file_problems", OBJECTS, "VMs for which a required file is missing, at most 20",
 	  vm_faults_of_files, &unprotected_table },
 	{ "rule_problems", OBJECTS,
-	  "for each rule `apart` or `together` that is broken, one of its VMs, at most 20",
+	  "one VM for each violated `apart` or `together` rule, at most 20",
 	  vm_faults_of_rules, &unprotected_table },
-	{ "stuck", OBJECTS, "VMs, nodes and volumes whose work does not go on, at most 20",
+	{ "stuck", OBJECTS, "VMs, nodes and volumes on which work has stalled, at most 20",
 	  status_stuck, &unprotected_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
 	  &view_maintenance },
 	{ "soak", OBJECT, "the last run of `clusterctl validate guests`; `null`: none", status_soak,
 	  &view_soak },
 	{ "room", TEXT,
-	  "a sentence if a VM would find no place after the failure of any node (of "
-	  "`placement.losses` nodes): which VM, and what to do. `\"\"` also with "
-	  "`placement.admission=off`",
+	  "a warning that names the VM and the remedy, if a VM would not fit anywhere after a node "
+	  "fails (or `placement.losses` nodes). Always `\"\"` with `placement.admission=off`",
 	  status_room },
 	{ "power_loss", TEXT,
-	  "a sentence if only its own BMC can prove a server off, which a power failure would "
-	  "prevent: what to do",
+	  "a warning, with a remedy, if a server can be fenced only by its own BMC, which a power "
+	  "failure would disable",
 	  status_power_loss },
 	{ "operations", OBJECTS, "operations in progress, at most 20", status_operations,
 	  &view_operation },

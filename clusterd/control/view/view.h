@@ -56,7 +56,7 @@ struct view_table {
 };
 
 #define VIEW_AS_OF                                                                                 \
-	{ "current", BOOLEAN, "whether this is the present state: there is a quorum",              \
+	{ "current", BOOLEAN, "whether this state is current, which requires a quorum", \
 	  view_current },                                                                          \
 	{                                                                                          \
 		"as_of_ms", NUMBER, "if not, the time of the state that is shown; 0: unknown",     \

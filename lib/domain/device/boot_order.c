@@ -99,9 +99,9 @@ int domain_boot_order_set(struct hardware *hardware, const char *order, char *re
 		}
 		if (!found)
 			return edit_refuse(ret_why, why_size,
-					   "the VM has no '%.40s' to boot from: boot takes disk, "
-					   "cdrom, network, targets like vda and MAC addresses, "
-					   "with commas in between", word);
+					   "the VM has no '%.40s' to boot from: boot accepts a "
+					   "comma-separated list of disk, cdrom, network, targets "
+					   "such as vda, and MAC addresses", word);
 	}
 	boot_clear(hardware);
 	for (size_t i = 0; i < n; i++)

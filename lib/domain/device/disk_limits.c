@@ -44,7 +44,7 @@ int disk_limits_take(struct disk_limits *limits, const char *key, const char *va
 	if (strcmp(key, "rate") == 0) {
 		if (!limit_is_none(value) && !parse_bytes_s(value, &number))
 			return edit_refuse(ret_why, why_size,
-					   "rate is in bytes a second, like 100M, from 1M to 1T, "
+					   "rate must be 1M to 1T bytes per second (such as 100M) "
 					   "or none, not '%.40s'",
 					   value);
 		limits->has_rate = true;
@@ -53,10 +53,11 @@ int disk_limits_take(struct disk_limits *limits, const char *key, const char *va
 	}
 	if (strcmp(key, "iops") != 0)
 		return edit_refuse(ret_why, why_size,
-				   "a disk has no setting '%.40s'; there are rate and iops", key);
+				   "a disk has no setting '%.40s'; the settings are rate and iops",
+				   key);
 	if (!limit_is_none(value) && text_parse_uint(value, IOPS_MIN, IOPS_MAX, &number) < 0)
 		return edit_refuse(ret_why, why_size,
-				   "iops is a number from %d to %d, or none, not '%.40s'",
+				   "iops must be a number from %d to %d, or none, not '%.40s'",
 				   IOPS_MIN, IOPS_MAX, value);
 	limits->has_iops = true;
 	limits->iops = number;

@@ -85,9 +85,10 @@ static int nic_take_source(struct nic_settings *settings, const char *kind, cons
 {
 	if (settings->kind)
 		return edit_refuse(ret_why, why_size,
-				   "a network card is on one bridge or one network: name only one");
+				   "a network card connects to either a bridge or a network: "
+				   "specify only one");
 	if (!*value)
-		return edit_refuse(ret_why, why_size, "%s needs a name, like %s", kind,
+		return edit_refuse(ret_why, why_size, "%s needs a name, such as %s", kind,
 				   *kind == 'b' ? "br0" : "default");
 	settings->kind = kind;
 	settings->source = value;
@@ -101,7 +102,8 @@ static int nic_take_vlan(struct nic_settings *settings, const char *value, char 
 
 	if (!nic_means_none(value) && text_parse_uint(value, 1, VLAN_MAX, &vlan) < 0)
 		return edit_refuse(ret_why, why_size,
-				   "vlan is one number from 1 to %d, or none, not '%.40s'",
+				   "vlan must be a single number from 1 to %d, or none, not "
+				   "'%.40s'",
 				   VLAN_MAX, value);
 	settings->has_vlan = true;
 	settings->vlan = (uint32_t)vlan;
@@ -116,7 +118,8 @@ static int nic_take_link(struct nic_settings *settings, const char *value, char 
 	else if (strcasecmp(value, "down") == 0 || strcasecmp(value, "off") == 0)
 		settings->link = NIC_LINK_DOWN;
 	else
-		return edit_refuse(ret_why, why_size, "link is up or down, not '%.40s'", value);
+		return edit_refuse(ret_why, why_size,
+				   "link must be up or down, not '%.40s'", value);
 	return 0;
 }
 
@@ -127,8 +130,8 @@ static int nic_take_rate(struct nic_settings *settings, const char *value, char 
 
 	if (!nic_means_none(value) && !parse_rate(value, &kbit))
 		return edit_refuse(ret_why, why_size,
-				   "rate is in bits a second, like 100Mbit, from 8kbit to 25Gbit, "
-				   "or none, not '%.40s'",
+				   "rate must be 8kbit to 25Gbit per second (such as 100Mbit) or "
+				   "none, not '%.40s'",
 				   value);
 	settings->has_rate = true;
 	settings->rate_kbit = kbit - kbit % RATE_MIN_KBIT;
@@ -149,8 +152,8 @@ int nic_settings_take(struct nic_settings *settings, const char *key, const char
 	if (strcmp(key, "rate") == 0)
 		return nic_take_rate(settings, value, ret_why, why_size);
 	return edit_refuse(ret_why, why_size,
-			   "a network card has no setting '%.40s'; there are bridge, network, "
-			   "vlan, link and rate",
+			   "a network card has no setting '%.40s'; the settings are bridge, "
+			   "network, vlan, link and rate",
 			   key);
 }
 
@@ -228,12 +231,12 @@ int domain_nic_change(struct hardware *hardware, const char *mac,
 				!dom_attr_is(interface, "type", "network")) ||
 			       dom_child(interface, "virtualport")))
 		return edit_refuse(ret_why, why_size,
-				   "the network card %s is on no Linux bridge and no network of "
-				   "libvirt: remove it, and add another one",
+				   "the network card %s is not on a Linux bridge or a libvirt "
+				   "network: remove it, and add a new one",
 				   mac);
 	if (settings->vlan && dom_child(interface, "vlan"))
 		return edit_refuse(ret_why, why_size,
-				   "the network card %s has a <vlan> of libvirt's: change or "
+				   "the network card %s has a libvirt <vlan> element: change or "
 				   "remove that with clusterctl vm edit",
 				   mac);
 	if (settings->kind)

@@ -147,7 +147,7 @@ int vlans_settle(xmlNode *domain, bool runs, struct buf *why)
 	if (!element)
 		return 0;
 	if (vlans_element(dom_element_next(element))) {
-		buf_append_str(why, "its metadata has two lists of VLANs: one is wanted");
+		buf_append_str(why, "the VM's metadata has two VLAN lists: only one is allowed");
 		return -EINVAL;
 	}
 	while ((r = vlans_next(&rest, &card)) > 0) {
@@ -156,16 +156,16 @@ int vlans_settle(xmlNode *domain, bool runs, struct buf *why)
 		/* With another address, the card would leave its VLAN unnoticed. */
 		if (!interface && !runs) {
 			buf_printf(why,
-				   "its metadata puts the card %s into VLAN %" PRIu32
-				   ", and no card has that address: change it there, too, or take "
-				   "it out and use clusterctl vm nic set",
+				   "the VM's metadata assigns %s to VLAN %" PRIu32 ", but no "
+				   "network card has that MAC address: correct the entry, or "
+				   "remove it and use clusterctl vm nic set",
 				   card.mac, card.vlan);
 			return -EINVAL;
 		}
 		if (interface && !is_on_plain_bridge(interface)) {
 			buf_printf(why,
-				   "the network card %s cannot be in VLAN %" PRIu32
-				   ": that needs a Linux bridge, and no <vlan> of libvirt's; set "
+				   "the network card %s cannot be in VLAN %" PRIu32 ": it must be "
+				   "on a Linux bridge and have no libvirt <vlan> element; set "
 				   "bridge= or vlan=none",
 				   card.mac, card.vlan);
 			return -EINVAL;
@@ -175,8 +175,8 @@ int vlans_settle(xmlNode *domain, bool runs, struct buf *why)
 	}
 	if (r < 0)
 		buf_printf(why,
-			   "the list of VLANs in its metadata has '%.40s': a card is like "
-			   "52:54:00:12:34:56=10, with a VLAN from 1 to %d",
+			   "the VLAN list in the VM's metadata contains '%.40s': an entry must "
+			   "look like 52:54:00:12:34:56=10, with a VLAN from 1 to %d",
 			   rest, VLAN_MAX);
 	else
 		vlans_write(domain, &list);

@@ -68,7 +68,7 @@ int certificate_make_key(struct buf *ret_key, struct buf *why)
 		error = gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, NULL,
 							  GNUTLS_PKCS_PLAIN, &pem);
 	if (error < 0)
-		return certificate_fail(why, "a key cannot be made", error);
+		return certificate_fail(why, "a key cannot be generated", error);
 	datum_move_to_buf(&pem, ret_key);
 	return 0;
 }
@@ -163,7 +163,7 @@ int certificate_make_ca(const char *cluster, const struct buf *key, struct buf *
 {
 	int error = make_own(cluster, true, key, ret);
 
-	return error < 0 ? certificate_fail(why, "the certificate of the CA cannot be made", error)
+	return error < 0 ? certificate_fail(why, "the CA certificate cannot be created", error)
 			 : 0;
 }
 
@@ -171,7 +171,7 @@ int certificate_make_own(const struct buf *key, struct buf *ret, struct buf *why
 {
 	int error = make_own("clusterd", false, key, ret);
 
-	return error < 0 ? certificate_fail(why, "a certificate cannot be made", error) : 0;
+	return error < 0 ? certificate_fail(why, "a certificate cannot be created", error) : 0;
 }
 
 /* ---- requests ---- */
@@ -197,7 +197,7 @@ int certificate_ask(const char *name, const struct buf *key_pem, struct buf *ret
 	if (error >= 0)
 		error = gnutls_x509_crq_export2(request, GNUTLS_X509_FMT_PEM, &pem);
 	if (error < 0)
-		return certificate_fail(why, "the request for a certificate cannot be made", error);
+		return certificate_fail(why, "the certificate request cannot be created", error);
 	datum_move_to_buf(&pem, ret);
 	return 0;
 }
@@ -226,7 +226,7 @@ int certificate_read_request(const void *request, size_t len, uint8_t ret_pin[CE
 
 	if (error >= 0)
 		error = gnutls_pubkey_get_key_id(key, GNUTLS_KEYID_USE_SHA256, ret_pin, &size);
-	return error < 0 ? certificate_fail(why, "the request for a certificate is not good", error)
+	return error < 0 ? certificate_fail(why, "the certificate request is not valid", error)
 			 : 0;
 }
 
