@@ -144,7 +144,7 @@ class Proof:
         a.news(guest.uuid, "unknown", mark)
         reply = guest.ask(a, resume={})
         expect(reply, "failed", "unknown")
-        assert "libvirtd does not answer" in reply["text"], reply
+        assert "libvirtd is not responding" in reply["text"], reply
         reply = guest.ask(a, kill={})
         expect(reply, "ok", "unknown")
         self.lab.command("service", "n1", "start", "libvirtd")
@@ -226,7 +226,7 @@ class Proof:
         expect(guest.ask(a, kill={}), "ok", "absent")
         reply = guest.ask(a, start={"xml": guest.xml, "disks": guest.disks, "last_chain": first["chain"]})
         expect(reply, "chain-changed", "absent")
-        assert "the guest wrote there last" in reply["text"], reply
+        assert "with the guest's latest data" in reply["text"], reply
         self.lab.run("n1", "rm", f"{disks}/c3.qcow2")
         guest.start(a, last_chain=first["chain"])
         guest.ask(a, kill={})

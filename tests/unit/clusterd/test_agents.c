@@ -171,7 +171,7 @@ struct world {
 	struct runtime_timer limit;
 };
 
-/* "7=NULL ", or "7=FAILED:exited-with-status-7,-without-an-answer " without the path. */
+/* "7=NULL ", or "7=FAILED:exited-with-status-7-and-gave-no-answer " without the path. */
 static void tell_reply(struct world *world, uint64_t ask, const Wire__AgentReply *reply)
 {
 	const char *text = reply ? reply->text : "NULL", *slash = strrchr(text, '/');
@@ -392,13 +392,13 @@ static void test_fence_fails(void)
 
 	world_open(&world, "die");
 	ask_fence(&world, 1, 60000, "x=y");
-	expect(&world, "1=FAILED:clusterd-agent-fence-exited-with-status-7,-without-an-answer ");
+	expect(&world, "1=FAILED:clusterd-agent-fence-exited-with-status-7-and-gave-no-answer ");
 	behave(&world, "crash");
 	ask_fence(&world, 2, 60000, "x=y");
-	expect(&world, "2=FAILED:clusterd-agent-fence-ended-by-signal-9,-without-an-answer ");
+	expect(&world, "2=FAILED:clusterd-agent-fence-was-killed-by-signal-9-and-gave-no-answer ");
 	link_self(&world, "clusterd-agent-fence", false);
 	ask_fence(&world, 3, 60000, "x=y");
-	expect(&world, "3=FAILED:clusterd-agent-fence-could-not-be-run,-without-an-answer ");
+	expect(&world, "3=FAILED:clusterd-agent-fence-could-not-be-run-and-gave-no-answer ");
 	link_self(&world, "clusterd-agent-fence", true);
 	world_close(&world);
 }

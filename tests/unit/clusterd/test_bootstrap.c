@@ -167,12 +167,11 @@ static void test_place(void)
 		{ 2, "", NULL },
 		{ 0, "n9", NULL },
 		{ 3, "n3",
-		  "Corosync calls this node 3, and no --node has that id: begin the cluster "
-		  "on one of its nodes, each with the nodeid that it has in corosync.conf" },
+		  "This node's Corosync id is 3, but no --node has that id: create the cluster on "
+		  "one of its nodes, and give each node the nodeid that it has in corosync.conf" },
 		{ 1, "n2",
-		  "Corosync calls this node 1, which --node names n1, but this host is n2, "
-		  "which it gives the id 2: give each node the nodeid that it has in "
-		  "corosync.conf" },
+		  "This node's Corosync id is 1, which --node assigns to n1, but this host is n2, "
+		  "listed with id 2: give each node the nodeid that it has in corosync.conf" },
 	};
 	struct bootstrap genesis;
 

@@ -221,7 +221,7 @@ static void test_reservation_test(void)
 	CU_ASSERT_EQUAL_FATAL(seen->n_findings, 3);
 	CU_ASSERT_STRING_EQUAL(seen->findings[0]->value, "unfit");
 	CU_ASSERT_STRING_EQUAL(seen->findings[1]->value, "7");
-	CU_ASSERT_PTR_NOT_NULL(strstr(seen->findings[2]->value, "there is no LUN naa.0000"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(seen->findings[2]->value, "does not see the LUN naa.0000"));
 	end();
 }
 
@@ -249,7 +249,7 @@ static void test_hangs(void)
 	since_ms = cluster_query_begin_drill(stage.survey, &drill);
 	seen = cluster_query_answer(stage.survey, DRILL, since_ms, SELF);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(seen);
-	CU_ASSERT_PTR_NOT_NULL(strstr(seen->why, "hangs on this node"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(seen->why, "is stuck on this node"));
 	end();
 	fake_root_remove(dir);
 }

@@ -137,11 +137,11 @@ static void expect_key_told(const struct forcing *forcing, const char *path, con
 
 static void test_force(void)
 {
-	static const char *const texts[] = { "Cluster demo, as n1 has it:\n",
+	static const char *const texts[] = { "Cluster demo, as recorded by n1:\n",
 					     "last entry     1, of ",
 					     "other voters   n2, n3\n",
-					     "last not up    n1, n2, n3\n",
-					     "VMs that are to run: none\n",
+					     "were not up    n1, n2, n3\n",
+					     "VMs that should run: none\n",
 					     "Nothing was changed.",
 					     "  clusterd --this --yes demo\n", NULL };
 	struct forcing *forcing = NULL;
@@ -163,8 +163,8 @@ static void test_force(void)
 /* Once more is another cluster once more, and that is no thing to be done by mistake. */
 static void test_force_again(void)
 {
-	static const char *const texts[] = { "Cluster demo was forced already, on n1 "
-					     "by root at 20", "must join anew", NULL };
+	static const char *const texts[] = { "Cluster demo has already been forced, on n1 by root "
+					     "at 20", "must join again", NULL };
 	struct forcing *forcing = NULL;
 	struct store *store;
 	char why[600], text[4000] = "";
@@ -197,7 +197,7 @@ static void test_nothing(void)
 	mkdir(dir, 0700);
 	store = store_dir_open(dir);
 	CU_ASSERT_EQUAL(force_new_cluster_new(store, false, &forcing, why, sizeof(why)), -ENODATA);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "There is nothing to go on with"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "There is no cluster to recover"));
 	CU_ASSERT_EQUAL(store_set_node(store, 1), 0);
 	CU_ASSERT_EQUAL(force_new_cluster_new(store, false, &forcing, why, sizeof(why)), -ENODATA);
 	store_close(store);
@@ -236,14 +236,16 @@ static void test_restore_elsewhere(void)
 		int error;
 		const char *text;
 	} cases[] = {
-		{ NULL, 2, "n1", -EXDEV, "It was made on n1 (1), and Corosync calls this node 2: "
-		  "give --as n2, or restore it there; there are n1 (1), n2 (2), n3 (3)" },
-		{ "n3", 2, "n3", -EXDEV, "Corosync calls this node 2, and n3 is 3: give --as n2" },
-		{ NULL, 7, "n1", -EXDEV, "Corosync calls this node 7, which is none of its nodes" },
-		{ "n1", 7, "n1", -EXDEV, "Corosync calls this node 7, which is none of its nodes" },
-		{ NULL, 0, "n2", -EXDEV, "say which node it is to be with --as NODE; there are n1 "
-		  "(1), n2 (2), n3 (3)" },
-		{ NULL, 0, "", -EXDEV, "Corosync does not run" },
+		{ NULL, 2, "n1", -EXDEV,
+		  "It was created on n1 (1), but this node's Corosync id is 2: use --as n2, or "
+		  "restore on the original node; the backup's nodes are n1 (1), n2 (2), n3 (3)" },
+		{ "n3", 2, "n3", -EXDEV,
+		  "This node's Corosync id is 2, but n3 has id 3: use --as n2" },
+		{ NULL, 7, "n1", -EXDEV, "Corosync id is 7, which is not in the backup" },
+		{ "n1", 7, "n1", -EXDEV, "Corosync id is 7, which is not in the backup" },
+		{ NULL, 0, "n2", -EXDEV,
+		  "name this node with --as NODE; the backup's nodes are n1 (1), n2 (2), n3 (3)" },
+		{ NULL, 0, "", -EXDEV, "Corosync is not running" },
 		{ "n2", 2, "", 0, "" },
 		{ "n2", 0, "", 0, "" },
 		{ NULL, 1, "other", 0, "" },
@@ -268,7 +270,7 @@ static void test_restore_elsewhere(void)
 
 static void test_restore(void)
 {
-	static const char *const texts[] = { "Cluster demo, as n1 has it in this backup:\n",
+	static const char *const texts[] = { "Cluster demo, as recorded by n1 in this backup:\n",
 					     "other voters   n2, n3\n", NULL };
 	const struct restore_here here = { 1, "" };
 	struct restore *restore = NULL;
@@ -286,7 +288,7 @@ static void test_restore(void)
 	expect_forced(1, true);
 	/* And now there is a store. */
 	CU_ASSERT_EQUAL(restore_as(NULL, why, sizeof(why)), -EEXIST);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "This node has a store"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "This node already has a store"));
 	end();
 }
 
@@ -382,10 +384,10 @@ static void test_key(void)
 	CU_ASSERT_EQUAL(store_write_now(store, &persist, 1), 0);
 	CU_ASSERT_EQUAL_FATAL(force_new_cluster_new(store, false, &forcing, why, sizeof(why)), 0);
 	expect_key_told(forcing, key, "");
-	expect_key_told(forcing, other, "is that of another cluster");
+	expect_key_told(forcing, other, "belongs to another cluster");
 	unlink(key);
 	expect_key_told(forcing, key, "cannot be read (No such file or directory)");
-	expect_key_told(forcing, key, "prove nothing: bmc\n");
+	expect_key_told(forcing, key, "cannot fence a node: bmc\n");
 	force_new_cluster_free(forcing);
 	store_close(store);
 	buf_free(&secret);
@@ -448,16 +450,16 @@ static void test_bad_files(void)
 		int error;
 		const char *text;
 	} cases[] = {
-		{ cut_short, -EBADMSG, "is damaged or none of a cluster" },
-		{ empty, -EBADMSG, "is no backup of a cluster" },
-		{ no_database, -EBADMSG, "is no backup of a cluster" },
-		{ newer, -EPROTO, "its schema is 9, this clusterd knows" },
-		{ spoilt, -EBADMSG, "A checksum in the store is wrong" },
-		{ row_lost, -EBADMSG, "A checksum in the store is wrong" },
-		{ no_cluster, -ENODATA, "There is nothing to go on with" },
-		{ foreign, -EBADMSG, "is damaged or none of a cluster" },
+		{ cut_short, -EBADMSG, "is damaged or is not a cluster backup" },
+		{ empty, -EBADMSG, "is not a cluster backup: create one" },
+		{ no_database, -EBADMSG, "is not a cluster backup: create one" },
+		{ newer, -EPROTO, "it has schema 9, but this clusterd supports" },
+		{ spoilt, -EBADMSG, "The store has a bad checksum" },
+		{ row_lost, -EBADMSG, "The store has a bad checksum" },
+		{ no_cluster, -ENODATA, "There is no cluster to recover" },
+		{ foreign, -EBADMSG, "is damaged or is not a cluster backup" },
 		{ not_there, -ENOENT, "cannot be read: No such file" },
-		{ no_file, -EINVAL, "it is no file" },
+		{ no_file, -EINVAL, "it is not a regular file" },
 		{ no_change, 0, "" },
 	};
 

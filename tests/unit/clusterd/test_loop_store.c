@@ -320,7 +320,7 @@ static void test_no_room(void)
 	crashfs_plan(test.fs, CRASHFS_FULL, 1, 1);
 	CU_ASSERT_EQUAL(loop_open_store(test.conf.state_dir, &store, why, sizeof(why)), -ENOSPC);
 	CU_ASSERT_PTR_NULL(store);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "make room"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "free up some space"));
 	end();
 }
 

@@ -99,36 +99,36 @@ static void test_refusals(void)
 	static const struct {
 		const char *text, *why;
 	} cases[] = {
-		{ "[clusterd]\n\nstate_dirr = /a\n", ":3: there is no key 'state_dirr': " },
-		{ "state_dir = /a\n", ":1: 'state_dir' stands in no section: " },
-		{ "[cluster]\nstate_dir = /a\n", ":1: there is no section [cluster]: " },
-		{ "[clusterd]\n\n [other] # x\n", ":3: there is no section [other]: " },
-		{ "[clusterd] read_access = group\n", ":1: text follows [clusterd]: " },
+		{ "[clusterd]\n\nstate_dirr = /a\n", ":3: unknown key 'state_dirr': " },
+		{ "state_dir = /a\n", ":1: 'state_dir' is outside any section: " },
+		{ "[cluster]\nstate_dir = /a\n", ":1: unknown section [cluster]: " },
+		{ "[clusterd]\n\n [other] # x\n", ":3: unknown section [other]: " },
+		{ "[clusterd] read_access = group\n", ":1: unexpected text after [clusterd]: " },
 		{ "[clusterd]\rread_access = group\r", ":1: a line ends with CR alone: " },
 		{ "# ours\r[clusterd]\rread_access = group\r", ":1: a line ends with CR alone: " },
-		{ "[clusterd] # ours\r\nx = 1\r\n", ":2: there is no key 'x': " },
-		{ "[]\n", ":1: there is no section []: " },
-		{ "\xef\xbb\xbf[other]\n", ":1: there is no section [other]: " },
+		{ "[clusterd] # ours\r\nx = 1\r\n", ":2: unknown key 'x': " },
+		{ "[]\n", ":1: unknown section []: " },
+		{ "\xef\xbb\xbf[other]\n", ":1: unknown section [other]: " },
 		{ "[clusterd]\nstate_dir = /a # x\n",
-		  ":2: state_dir = /a # x is not possible: a comment may not follow a value" },
+		  ":2: state_dir = /a # x is not valid: a comment must not follow a value" },
 		{ "[clusterd]\nrun_dir = /a\t;x\n",
-		  ":2: run_dir = /a ;x is not possible: a comment" },
+		  ":2: run_dir = /a ;x is not valid: a comment" },
 		{ "[clusterd]\nlibvirt_uri = # a://b\n",
-		  ":2: libvirt_uri = # a://b is not possible" },
+		  ":2: libvirt_uri = # a://b is not valid" },
 		{ "[clusterd]\nrun_dir = /a\nlog_level = info\nrun_dir = /b\n",
-		  ":4: run_dir was given in line 2 already: " },
+		  ":4: run_dir is already set in line 2: " },
 		{ "[clusterd]\nrun_dir = /a\n[clusterd]\nrun_dir = /a\n",
-		  ":4: run_dir was given in line 2 already: " },
-		{ "[clusterd]\nstate_dir = a\n", ":2: state_dir = a is not possible: " },
-		{ "[clusterd]\nmemory_mib = much\n", ":2: memory_mib = much is not possible: " },
-		{ "[clusterd]\nmemory_mib = -1\n", ":2: memory_mib = -1 is not possible: " },
-		{ "[clusterd]\nlog_level = loud\n", ":2: log_level = loud is not possible: " },
-		{ "[clusterd]\nread_access =\n", ":2: read_access =  is not possible: " },
-		{ "[clusterd]\nlibvirt_uri = x\n", ":2: libvirt_uri = x is not possible: " },
-		{ "[clusterd]\nmemory_mib = 1\n  2\n", ":3: not understood: " },
+		  ":4: run_dir is already set in line 2: " },
+		{ "[clusterd]\nstate_dir = a\n", ":2: state_dir = a is not valid: " },
+		{ "[clusterd]\nmemory_mib = much\n", ":2: memory_mib = much is not valid: " },
+		{ "[clusterd]\nmemory_mib = -1\n", ":2: memory_mib = -1 is not valid: " },
+		{ "[clusterd]\nlog_level = loud\n", ":2: log_level = loud is not valid: " },
+		{ "[clusterd]\nread_access =\n", ":2: read_access =  is not valid: " },
+		{ "[clusterd]\nlibvirt_uri = x\n", ":2: libvirt_uri = x is not valid: " },
+		{ "[clusterd]\nmemory_mib = 1\n  2\n", ":3: syntax error: " },
 		{ "[clusterd]\nlog_level = \x1b[2J\xff\n", ":2: log_level =  [2J  is not " },
-		{ "[a\tb]\nstate_dir = /a\n", ":1: there is no section [a b]: " },
-		{ "[clusterd\n", ":1: not understood: " },
+		{ "[a\tb]\nstate_dir = /a\n", ":1: unknown section [a b]: " },
+		{ "[clusterd\n", ":1: syntax error: " },
 	};
 	char why[300];
 
@@ -151,7 +151,7 @@ static void test_rest(void)
 	CU_ASSERT_EQUAL(read_text("[clusterd]\nagent_dir = /a # x\nlog_levl = info\nrun_dir = /a\n"
 				  "run_dir = /b\n[other]\nlibvirt_uri = other://\n",
 				  &conf, why, sizeof(why)), -EINVAL);
-	CU_ASSERT_PTR_EQUAL(strstr(why, ":2: agent_dir = /a # x is not possible"), why);
+	CU_ASSERT_PTR_EQUAL(strstr(why, ":2: agent_dir = /a # x is not valid"), why);
 	CU_ASSERT_STRING_EQUAL(conf.run_dir, "/a");
 	CU_ASSERT_STRING_EQUAL(conf.agent_dir, CLUSTERD_AGENT_DIR);
 	CU_ASSERT_STRING_EQUAL(conf.libvirt_uri, "qemu:///system");
@@ -178,7 +178,7 @@ static void test_nul(void)
 
 		CU_ASSERT_EQUAL(read_bytes(texts[i], sizeof(texts[i]), &conf, why, sizeof(why)),
 				-EINVAL);
-		CU_ASSERT_PTR_NOT_NULL(strstr(why, ":1: the line has a NUL byte"));
+		CU_ASSERT_PTR_NOT_NULL(strstr(why, ":1: the line contains a NUL byte"));
 	}
 }
 

@@ -75,25 +75,25 @@ static void test_refused(void)
 		{ "<!DOCTYPE d [<!ENTITY a 'b'>]><domain/>", "document type (<!DOCTYPE>)" },
 		{ HEAD MEM OS "<devices/><devices/></domain>", "has two <devices>" },
 		{ HEAD MEM OS "<name>b</name></domain>", "has two <name>" },
-		{ "<domain/>", "the domain's type is \"\": only kvm and qemu" },
-		{ "<domain type='xen'/>", "the domain's type is \"xen\"" },
+		{ "<domain/>", "the domain type is \"\": only kvm and qemu" },
+		{ "<domain type='xen'/>", "the domain type is \"xen\"" },
 		{ "<domain type='kvm'><os><type>exe</type></os></domain>",
 		  "<os><type> is \"exe\"" },
 		{ "<domain type='kvm'>" OS "</domain>", "has no <name>" },
 		{ "<domain type='kvm'>" OS "<name> </name></domain>", "has no <name>" },
 		{ "<domain type='kvm'>" OS "<name>a b</name></domain>",
-		  "the name \"a b\" is not good" },
+		  "\"a b\" is not a valid VM name" },
 		{ "<domain type='kvm'>" OS "<name>../x</name></domain>",
-		  "the name \"../x\" is not good" },
+		  "\"../x\" is not a valid VM name" },
 		{ "<domain type='kvm'>" OS
 		  "<name>a123456789012345678901234567890123456789012345678901234567890123</name>"
 		  "</domain>",
-		  "is not good" },
+		  "is not a valid VM name" },
 		{ "<domain type='kvm'>" OS "<name>a</name></domain>", "has no <uuid>" },
 		{ "<domain type='kvm'>" OS "<name>a</name><uuid>12</uuid></domain>",
-		  "the uuid \"12\"" },
+		  "\"12\" is not a valid UUID" },
 		{ "<domain type='kvm'>" OS "<name>a</name><uuid>" UUID "0</uuid></domain>",
-		  "the uuid" },
+		  "is not a valid UUID" },
 		{ HEAD OS "</domain>", "has no <memory>" },
 		{ CELLS("<cell memory='1024'/><cell/>") "</domain>", "do not add up" },
 		{ CELLS("<cell memory='0'/>") "</domain>", "do not add up" },
@@ -104,27 +104,26 @@ static void test_refused(void)
 		{ HEAD OS "<memory unit='EiB'>99999</memory></domain>",
 		  "<memory> is \"99999 EiB\"" },
 		{ HEAD OS "<memory unit='GiB'>5</memory></domain>",
-		  "5120 MiB of memory, and no node has more "
-		  "than 4096 MiB" },
+		  "5120 MiB of memory, but no node has more than 4096 MiB" },
 		{ HEAD OS "<memory>1024</memory><vcpu>0</vcpu></domain>", "<vcpu> is \"0\"" },
-		{ HEAD OS "<memory>1024</memory><vcpu>9</vcpu></domain>", "9 vCPUs, and no node" },
+		{ HEAD OS "<memory>1024</memory><vcpu>9</vcpu></domain>", "9 vCPUs, but no node" },
 		{ HEAD MEM OS "<memoryBacking><hugepages><page size='64' unit='KiB'/></hugepages>"
 			      "</memoryBacking></domain>",
-		  "huge pages (<hugepages>) of several sizes, or of one that is not counted" },
+		  "huge pages (<hugepages>) of several sizes, or of an unsupported size" },
 		{ HEAD MEM OS "<memoryBacking><hugepages><page size='2048'/><page size='1' "
 			      "unit='G'/></hugepages></memoryBacking></domain>",
 		  "of several sizes" },
 		{ "<domain type='kvm' xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>"
 		  "<name>web1</name><uuid>" UUID "</uuid>" MEM OS
 		  "<qemu:commandline><qemu:arg value='-x'/></qemu:commandline></domain>",
-		  "QEMU options of its own (<qemu:commandline>)" },
+		  "custom QEMU options (<qemu:commandline>)" },
 		{ DEVICES("<hostdev mode='subsystem' type='pci'/>"),
 		  "a pci device of the host (<hostdev>)" },
 		{ DEVICES("<hostdev mode='subsystem' type='mdev' model='vfio-pci'/>"),
 		  "a mdev device" },
 		{ DEVICES("<hostdev mode='subsystem' type='usb'><source><address bus='1' "
 			  "device='4'/></source></hostdev>"),
-		  "names a USB device of the host by its address" },
+		  "identifies a host USB device by its address" },
 		{ DEVICES("<hostdev mode='subsystem' type='scsi'><source><adapter "
 			  "name='scsi_host0'/><address bus='0' target='0' unit='0'/></source>"
 			  "</hostdev>"),
@@ -140,11 +139,11 @@ static void test_refused(void)
 		{ DEVICES("<disk type='file'><source file='/a'/></disk>"),
 		  "a disk has no <target" },
 		{ DEVICES("<disk type='file'><target dev='vda'/></disk>"),
-		  "disk vda has no <source>" },
+		  "disk vda has no supported <source>" },
 		{ DEVICES("<disk type='file'><source/><target dev='vda'/></disk>"),
 		  "disk vda has no" },
 		{ DEVICES("<disk type='wonder'><source file='/a'/><target dev='vda'/></disk>"),
-		  "disk vda has no <source> that is understood" },
+		  "disk vda has no supported <source>" },
 		{ DEVICES(DISK("vda") DISK("vdb") DISK("vda")), "two disks have the target vda" },
 		{ DEVICES("<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>"),
 		  "keeps state on one node (TPM state in a directory of libvirt's)" },
@@ -158,7 +157,7 @@ static void test_refused(void)
 		  "(NVRAM /var/x_VARS.fd)" },
 		{ DEVICES("<lease><lockspace>a&#10;b</lockspace></lease>"),
 		  "control characters (devices)" },
-		{ HEAD MEM OS "<title>&#x85;</title></domain>", "holds control characters" },
+		{ HEAD MEM OS "<title>&#x85;</title></domain>", "contains control characters" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

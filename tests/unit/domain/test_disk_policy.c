@@ -88,8 +88,8 @@ static void test_errors(void)
 
 	CU_ASSERT_PTR_NULL(keep(GUEST(BIOS, DISK("<driver error_policy='report'/>", "/v/a")), false,
 				why));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "disk vda lies on a volume and has "
-					   "error_policy='report'"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why,
+				      "disk vda is on a volume and has error_policy='report'"));
 	CU_ASSERT_PTR_NULL(keep(GUEST(BIOS, DISK("<driver rerror_policy='ignore'/>", "/v/a")),
 				false, why));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "rerror_policy='ignore'"));

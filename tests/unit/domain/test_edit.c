@@ -99,7 +99,7 @@ static void test_modules(void)
 	CU_ASSERT_EQUAL(domain_edit_set_memory(hardware, 5120, 5120, why, sizeof(why)), 0);
 	CU_ASSERT(has(hardware, "memory=\"3145728\""));
 	CU_ASSERT_EQUAL(domain_edit_set_memory(hardware, 2048, 2048, why, sizeof(why)), -EINVAL);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "in modules"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "in added memory modules"));
 	CU_ASSERT_EQUAL(domain_edit_set_memory(hardware, 9216, 9216, why, sizeof(why)), -EINVAL);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "at most 8192 MiB"));
 }
@@ -123,7 +123,7 @@ static void test_vcpus(void)
 	CU_ASSERT_EQUAL(domain_essence(after)->vcpus, 8);
 	CU_ASSERT_EQUAL(domain_essence(after)->vcpus_now, 0);
 	CU_ASSERT_EQUAL(domain_edit_set_vcpus(hardware, 7, 7, why, sizeof(why)), -EINVAL);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "2 at a time"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "a multiple of 2 vCPUs"));
 }
 
 static void test_many_vcpus(void)

@@ -72,9 +72,9 @@ static void test_vmx(void)
 		  " on Old, ?, out\n"
 		  "its drive ide1:0 with /vmfs/debian.iso is left out\n"
 		  "secure boot is off\n"
-		  "the variables of its UEFI firmware stay on that host: if it does not find its "
-		  "system, choose the boot loader once in the firmware's menu\n" UNUSED
-		  ".encoding\n" },
+		  "its UEFI variables are not imported: if it does not find its operating system, "
+		  "select the boot loader once in the firmware menu\n"
+		  UNUSED ".encoding\n" },
 		{ "displayName = \"a\"\nmemsize = \"512\"\nscsi0:64.present = \"TRUE\"\n"
 		  "scsi0:64.fileName = \"b.vmdk\"\n",
 		  "a: 512 MiB, 1/0, bios ?\nscsi0:64 b.vmdk ?\n" },
@@ -87,13 +87,12 @@ static void test_vmx(void)
 		  "a: 0 MiB, 1/0, bios ?\n00:0c:29:00:00:02 on , ?\n" UNUSED
 		  "ethernet0.address, sched.cpu.min, guestinfo.password\n" },
 		{ "checkpoint.vmState = \"a.vmss\"\n",
-		  "it is suspended: let it go on there and shut it down, or what it has not "
-		  "written "
-		  "yet is lost" },
+		  "the VM is suspended: resume it on the source host and shut it down, or its "
+		  "unwritten data will be lost" },
 		{ "guestOS = \"arm-debian12-64\"\n",
-		  "it is a machine with a processor aarch64: only x86_64 is imported" },
+		  "the VM's CPU architecture is aarch64: only x86_64 can be imported" },
 		{ "encryption.keySafe = \"vmware:key\"\n",
-		  "it is encrypted: remove the encryption there first" },
+		  "the VM is encrypted: remove the encryption on the source host first" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -125,9 +124,9 @@ static void test_proxmox(void)
 		  "BC:24:11:2E:C5:B2 on vmbr1, e1000, out\n"
 		  "its drive ide2 with local:iso/debian.iso is left out\n"
 		  "its notes are left out\n"
-		  "the variables of its UEFI firmware stay on that host: if it does not find its "
-		  "system, choose the boot loader once in the firmware's menu\n" UNUSED
-		  "firewall=1 of net0\n" },
+		  "its UEFI variables are not imported: if it does not find its operating system, "
+		  "select the boot loader once in the firmware menu\n"
+		  UNUSED "firewall=1 of net0\n" },
 		{ "memory: current=2048,max=4096\nprotection: 1\ncipassword: secret\n"
 		  "virtio0: local:a,backup=0,size=1G,mbps=5\n",
 		  ": 2048 MiB, 1/1, bios pc\nvirtio0 local:a virtio\n" UNUSED
@@ -146,14 +145,14 @@ static void test_proxmox(void)
 		  "02:11:22:33:44:66 on vmbr1, rtl8139\n"
 		  "02:11:22:33:44:77 on vmbr2, pcnet\n"
 		  "02:11:22:33:44:88 on vmbr2, e1000\n"
-		  "its card on vmbr1 gets all VLANs of its bridge, not 210;310 alone\n" UNUSED
-		  "firewall=1 of net0\n" },
+		  "its network card on vmbr1 gets all VLANs of the bridge, not only 210;310\n"
+		  UNUSED "firewall=1 of net0\n" },
 		{ "arch: aarch64\nbios: ovmf\nscsi0: local:vm-100-disk-0\n",
-		  "it is a machine with a processor aarch64: only x86_64 is imported" },
+		  "the VM's CPU architecture is aarch64: only x86_64 can be imported" },
 		{ "arch: x86_64\nname: a\n", "a: 512 MiB, 1/1, bios pc\n" },
 		{ "lock: suspended\nname: a\nvmstate: local-lvm:vm-100-state-suspend\n",
-		  "it is suspended: let it go on there and shut it down, or what it has not "
-		  "written yet is lost" },
+		  "the VM is suspended: resume it on the source host and shut it down, or its "
+		  "unwritten data will be lost" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -197,11 +196,12 @@ static void test_ovf(void)
 		  ITEM("10", "<rasd:Connection>VM Network</rasd:Connection>")
 		  "<vmw:Config vmw:key='firmware' vmw:value='efi'/>"
 		  "</VirtualHardwareSection></VirtualSystem></Envelope>",
-		  "web: 8192 MiB, 4/2, uefi ?\nvmdisk1 web-disk1.vmdk ?\nvmdisk2 b.vmdk.gz ? "
-		  "packed\n"
+		  "web: 8192 MiB, 4/2, uefi ?\n"
+		  "vmdisk1 web-disk1.vmdk ?\n"
+		  "vmdisk2 b.vmdk.gz ? packed\n"
 		  " on VM Network, ?\n"
-		  "the variables of its UEFI firmware stay on that host: if it does not find its "
-		  "system, choose the boot loader once in the firmware's menu\n" },
+		  "its UEFI variables are not imported: if it does not find its operating system, "
+		  "select the boot loader once in the firmware menu\n" },
 		/* The default among several sizes is taken, within its bounds. */
 		{ "<Envelope><DeploymentOptionSection><Configuration id='s'/>"
 		  "<Configuration id='m' default='true'/><Configuration id='l'/>"
@@ -269,12 +269,12 @@ static void test_ovf(void)
 		{ "<Envelope" SPACES "><Disk diskId='1' fileRef='a'/>"
 		  "<Disk diskId='2' fileRef='b' parentRef='1'/><VirtualSystem>" SLOT("2", "", "")
 		  "</VirtualSystem></Envelope>",
-		  "its disk 2 has snapshots: delete them there, and export it again" },
+		  "its disk 2 has snapshots: delete them on the source host, and export the VM "
+		  "again" },
 		{ "<Envelope><VirtualSystem/><VirtualSystem/></Envelope>",
-		  "it describes several guests: import the disks of each, one after the other, "
-		  "with "
-		  "--name NAME" },
-		{ "<Envelope/>", "it is no OVF description of a guest" },
+		  "it describes several VMs: import the disks of each VM separately, with --name "
+		  "NAME" },
+		{ "<Envelope/>", "it is not an OVF description of a VM" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -43,29 +43,29 @@ static struct foreign *read_shop(void)
 static void test_untied(void)
 {
 	static const char expected[] =
-		"it was written down while it ran: the numbers of that run are left out (id, "
+		"the definition was dumped from a running VM: its runtime values are left out (id, "
 		"aliases, ptys, taps)\n"
-		"security labels are left out: each node gives its own\n"
+		"security labels are left out: each node assigns its own\n"
 		"the emulator /usr/libexec/qemu-kvm is left out: each node has its own\n"
-		"the machine type pc-q35-rhel9.2.0 is not known on all nodes: it becomes q35, in "
-		"the nodes' own version\n"
-		"what binds it to certain processors of that host is left out\n"
-		"the control group of that host is left out\n"
-		"the processor Skylake-Server-IBRS is left out: it gets what all nodes have "
-		"(another one: clusterctl vm set NAME cpu=...)\n"
-		"QEMU options of its own are left out (<qemu:commandline>): what they need on a "
-		"node is not known\n"
+		"the machine type pc-q35-rhel9.2.0 is not available on all nodes: it becomes q35, "
+		"in the version that the nodes support\n"
+		"its CPU and NUMA pinning is left out\n"
+		"its cgroup on the source host is left out\n"
+		"the CPU model Skylake-Server-IBRS is left out: the VM gets a model that all nodes "
+		"support (to choose another: clusterctl vm set NAME cpu=...)\n"
+		"its custom QEMU options are left out (<qemu:commandline>): the cluster cannot "
+		"know what they require of a node\n"
 		"a pci device of the host (<hostdev>) is left out\n"
-		"its socket to the host (<vsock>) is left out: other nodes may not have it\n"
+		"its socket to the host (<vsock>) is left out: other nodes may not support it\n"
 		"the log file of its <serial> is left out\n"
-		"its <serial> led to /var/log/shop.log, and leads nowhere now\n"
-		"its screen no longer listens on 192.0.2.17, an address of that host, but where "
-		"libvirt on a node does by itself\n"
-		"its screen no longer has port 5907, which may be taken on a node: it gets a free "
-		"one\n"
-		"/home/admin/rhel-9.2.iso is taken out of the drive sda: it lies on no volume\n"
-		"what its TPM held stays on that host: have the recovery key of its disk "
-		"encryption at hand, if it has one\n";
+		"its <serial> was connected to /var/log/shop.log, and is now disconnected\n"
+		"its display listens on libvirt's default address instead of 192.0.2.17, an "
+		"address of the source host\n"
+		"its display no longer uses port 5907, which may be in use on a node: it gets a "
+		"free port\n"
+		"/home/admin/rhel-9.2.iso is ejected from drive sda: it is not on a volume\n"
+		"the contents of its TPM are not imported: if the guest uses disk encryption, have "
+		"the recovery key ready\n";
 	_cleanup_(domain_import_freep) struct foreign *foreign = read_shop();
 	_cleanup_(buf_free) struct buf said = { 0 }, again = { 0 };
 
@@ -280,13 +280,12 @@ static void test_elsewhere(void)
 	static const struct {
 		const char *xml, *said, *gone, *there;
 	} cases[] = {
-		{ DEVICES("<watchdog model='itco' action='reset'/>"), "(itco) is not "
-								      "mentioned", "itco" },
-		{ DEVICES("<watchdog model='itco' action='none'/>"), "resets it, as is usual, "
-								     "instead of "
-								     "none", "itco" },
+		{ DEVICES("<watchdog model='itco' action='reset'/>"),
+		  "(itco) is left out", "itco" },
+		{ DEVICES("<watchdog model='itco' action='none'/>"),
+		  "uses the default action, reset, instead of none", "itco" },
 		{ DEVICES("<interface type='user'><filterref filter='vdsm-x'/></interface>"),
-		  "the network filter vdsm-x of its card", "filterref" },
+		  "the network filter vdsm-x of its network card", "filterref" },
 		{ DEVICES("<interface><filterref filter='clean-traffic'/></interface>"), "", NULL,
 		  "clean-traffic" },
 		{ "<domain><launchSecurity type='sev'/></domain>", "its memory is encrypted", NULL,
@@ -295,13 +294,13 @@ static void test_elsewhere(void)
 		  "the script /etc/ifup", "script" },
 		{ DEVICES("<graphics type='vnc'><listen type='network' "
 			  "network='mgmt'/></graphics>"),
-		  "no longer listens on the network mgmt", "listen" },
-		{ DEVICES("<graphics type='sdl' display=':0'/>"), "is one of VNC", ":0",
+		  "instead of the source host's network mgmt", "listen" },
+		{ DEVICES("<graphics type='sdl' display=':0'/>"), "now uses VNC", ":0",
 		  "autoport=\"yes\"" },
 		{ DEVICES("<graphics type='spice'><gl enable='yes' "
 			  "rendernode='/dev/dri/x'/></graphics>"),
-		  "without the graphics card", "dri" },
-		{ DEVICES("<audio id='1' type='pulseaudio'/>"), "the pulseaudio of that host",
+		  "no longer uses the source host's graphics card", "dri" },
+		{ DEVICES("<audio id='1' type='pulseaudio'/>"), "pulseaudio on the source host",
 		  "pulse", "type=\"none\"" },
 		{ DEVICES("<filesystem><source dir='/home/x'/></filesystem>"), "directory /home/x",
 		  "filesystem" },
@@ -316,11 +315,11 @@ static void test_elsewhere(void)
 										  "node",
 		  "memoryBacking" },
 		{ "<domain><clock><timer name='tsc' frequency='9'/></clock></domain>",
-		  "time stamp counter", "frequency" },
+		  "TSC frequency", "frequency" },
 		{ "<domain><blkiotune><device><path>/dev/sda</path></device></blkiotune></domain>",
-		  "name disks or caches", "sda" },
+		  "refer to disks or caches", "sda" },
 		{ "<domain><cpu mode='custom'><model>Haswell</model><cache mode='passthrough'/>"
-		  "</cpu></domain>", "the processor Haswell is left out", "cache" },
+		  "</cpu></domain>", "the CPU model Haswell is left out", "cache" },
 		{ "<domain><os><type machine='rhel6.6.0'/></os></domain>", "it becomes pc", "rhel",
 		  "machine=\"pc\"" },
 		{ "<domain><os><type machine='pc-0.12'/></os></domain>", "it becomes pc", "0.12" },
@@ -333,23 +332,24 @@ static void test_elsewhere(void)
 			  "</disk>"), "its disk vdb needs the secret 8" },
 		{ DEVICES("<disk><source><auth><secret uuid='7'/></auth><encryption>"
 			  "<secret uuid='8'/></encryption></source></disk>"), "the secret 8" },
-		{ DEVICES("<graphics type='spice' defaultMode='secure'/>"), "no longer demands TLS",
+		{ DEVICES("<graphics type='spice' defaultMode='secure'/>"),
+		  "no longer requires TLS",
 		  "secure" },
 		{ DEVICES("<graphics type='spice' passwd='x'><channel name='main' mode='secure'/>"
 			  "<channel name='inputs' mode='secure'/></graphics>"),
-		  "no longer demands TLS", "channel", "passwd=\"x\"" },
-		{ DEVICES("<graphics type='spice' tlsPort='5901'/>"), "no longer demands TLS",
+		  "no longer requires TLS", "channel", "passwd=\"x\"" },
+		{ DEVICES("<graphics type='spice' tlsPort='5901'/>"), "no longer requires TLS",
 		  "tlsPort", "autoport=\"yes\"" },
 		{ DEVICES("<graphics type='spice' autoport='yes' tlsPort='-1' listen='::'/>"), "",
 		  "tlsPort", "listen" },
 		{ DEVICES("<graphics type='vnc' passwd='x' passwdValidTo='1970-01-01T00:00:01'/>"),
-		  "the expired password", "passwd" },
+		  "its expired display password", "passwd" },
 		{ DEVICES("<graphics type='vnc' passwd='*****' passwdValidTo='2018-01-01T00:00:01'>"
 			  "<listen type='address' address='0.0.0.0'/></graphics>"),
-		  "no longer listens on all addresses", "listen" },
+		  "instead of all addresses", "listen" },
 		{ DEVICES("<graphics type='vnc' passwd='x' passwdValidTo='2099-01-01T00:00:01'/>"),
-		  "lets nobody in after 2099", NULL, "passwd=\"x\"" },
-		{ "<domain><os><type arch='i686'/></os></domain>", "i686 becomes x86_64", "i686",
+		  "expires at 2099", NULL, "passwd=\"x\"" },
+		{ "<domain><os><type arch='i686'/></os></domain>", "from i686 to x86_64", "i686",
 		  "arch=\"x86_64\"" },
 		{ "<domain><os firmware='efi'><type arch='i686'/></os></domain>", "", NULL,
 		  "i686" },
@@ -360,7 +360,7 @@ static void test_elsewhere(void)
 		  "emsr_bitmap", "avic" },
 		{ "<domain><os><type machine=''/></os></domain>", "", "machine" },
 		{ "<domain><features><hyperv mode='passthrough'/></features></domain>",
-		  "forbids a migration", "passthrough", "hypervclock" },
+		  "prevents migration", "passthrough", "hypervclock" },
 		{ "<domain><features><hyperv><reenlightenment state='on'/><ipi state='on'/>"
 		  "</hyperv></features><clock><timer name='tsc' frequency='9'/></clock></domain>",
 		  "reenlightenment is left out", "reenlightenment", "ipi" },
@@ -388,33 +388,34 @@ static void test_host_files(void)
 		const char *xml, *said, *gone; /* gone: no longer in it */
 	} cases[] = {
 		{ "<domain><os><acpi><table type='slic'>/srv/slic.bin</table></acpi></os></domain>",
-		  "its ACPI table /srv/slic.bin, a file of that host, is left out: if Windows has "
-		  "its licence from there, put that on a volume\n",
+		  "its ACPI table /srv/slic.bin, a file on the source host, is left out: if it "
+		  "holds the Windows licence, put the file on a volume\n",
 		  "acpi" },
 		{ "<domain><os><acpi><table type='slic'>/clusterstorage/data1/s</table></acpi></os>"
 		  "</domain>", "", NULL },
 		{ "<domain><os><loader type='rom'>/usr/lib/xen/boot/hvmloader</loader></os>"
 		  "</domain>",
-		  "its BIOS /usr/lib/xen/boot/hvmloader is left out: it gets that of each node\n",
+		  "its BIOS /usr/lib/xen/boot/hvmloader is left out: each node provides its own\n",
 		  "loader" },
 		{ "<domain><os><loader>/usr/share/ovmf/OVMF.fd</loader></os></domain>",
-		  "its UEFI firmware /usr/share/ovmf/OVMF.fd is left out: it gets that of each "
-		  "node\n", "OVMF" },
+		  "its UEFI firmware /usr/share/ovmf/OVMF.fd is left out: each node provides its "
+		  "own\n", "OVMF" },
 		{ DEVICES("<interface type='user'><rom file='/usr/share/gpxe/a.rom'/></interface>"),
 		  "the ROM /usr/share/gpxe/a.rom of its <interface> is left out: it gets QEMU's "
 		  "own\n", "rom" },
 		{ DEVICES("<interface type='user'><rom enabled='no'/></interface>"), "", NULL },
 		{ DEVICES("<graphics type='vnc' socket='/home/a/s'><listen type='socket' "
 			  "socket='/home/a/s'/></graphics>"),
-		  "the socket /home/a/s of its screen is where libvirt on a node puts it\n",
+		  "its display socket /home/a/s is replaced by libvirt's default path on each "
+		  "node\n",
 		  "/home" },
 		{ DEVICES("<lease><lockspace>a</lockspace></lease><lease><key>b</key></lease>"),
-		  "its leases (<lease>) are left out: the cluster sees to it that it runs only "
-		  "once\n", "lease" },
+		  "its leases (<lease>) are left out: the cluster ensures that the VM runs on only "
+		  "one node\n", "lease" },
 		{ DEVICES("<serial type='tcp'><source mode='bind' host='192.0.2.7' service='2445'/>"
 			  "<protocol type='telnet'/></serial>"),
-		  "its <serial> listened on 192.0.2.7, an address of that host, and leads nowhere "
-		  "now\n", "protocol" },
+		  "its <serial> listened on 192.0.2.7, an address of the source host, and is now "
+		  "disconnected\n", "protocol" },
 		{ DEVICES("<serial type='tcp'><source mode='bind' host='127.0.0.1' service='1'/>"
 			  "</serial>"), "", NULL },
 	};
@@ -456,8 +457,8 @@ static void test_checked(void)
 		{ "<type arch='x86_64' machine='pc-q35-8.2'>hvm</type>", "" },
 		{ "<type>hvm</type>", "" },
 		{ "<type arch='aarch64' machine='virt-6.2'>hvm</type>",
-		  "it is a machine of the type virt-6.2 with a processor aarch64, which no node "
-		  "has" },
+		  "the VM has the machine type virt-6.2 for the architecture aarch64, which no "
+		  "node supports" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -490,15 +491,15 @@ static void test_wrapped(void)
 		{ VDA(RAW SOURCE("") LUKS), "raw", NULL, "<secret uuid=\"7\"/>" },
 		{ VDA(SOURCE(SLICE)), NULL, NULL, "offset=\"512\" size=\"1024\"" },
 		{ VDA(RAW SOURCE(LUKS)), "qcow2", "vda is encrypted (<encryption>), which only" },
-		{ VDA(RAW SOURCE("") LUKS), "qcow2", "leave out --format" },
+		{ VDA(RAW SOURCE("") LUKS), "qcow2", "omit --format" },
 		{ VDA(RAW SOURCE(SLICE)), "qcow2", "vda is a part of a file" },
 		{ VDA(RAW SOURCE("") "<shareable/>"), "qcow2", "vda is shared" },
-		{ VDA(QCOW2 SOURCE(SLICE)), "raw", "only of a single raw file" },
-		{ VDA(QCOW2 SOURCE(LUKS)), NULL, "only of a single raw file" },
+		{ VDA(QCOW2 SOURCE(SLICE)), "raw", "only for a single raw file" },
+		{ VDA(QCOW2 SOURCE(LUKS)), NULL, "only for a single raw file" },
 		{ VDA(QCOW2 SOURCE("") "<backingStore><backingStore>" SOURCE(LUKS)
-		      "</backingStore></backingStore>"), NULL, "builds on an image that is encr" },
+		      "</backingStore></backingStore>"), NULL, "has a backing file that is encr" },
 		{ VDA(QCOW2 SOURCE("<dataStore>" SOURCE(SLICE) "</dataStore>")), NULL,
-		  "builds on" },
+		  "has a backing file" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -534,7 +535,7 @@ static void test_copy_suits(void)
 		const char *xml, *format, *said, *there, *gone[3];
 	} cases[] = {
 		{ LUN, "raw", "vda was a LUN", "device=\"disk\"", { "sgio", "rawio", "reserv" } },
-		{ TUNED, "raw", "settings for qcow2", "\"raw\"", { "metadata_cache", "unref" } },
+		{ TUNED, "raw", "qcow2 settings", "\"raw\"", { "metadata_cache", "unref" } },
 		{ TUNED, "qcow2", "", "metadata_cache" },
 	};
 

@@ -129,8 +129,8 @@ static void test_refusals(void)
 	_cleanup_(freep) char *other = sandbox("", "", DISK("vdb", ""), -EINVAL);
 	_cleanup_(freep) char *broken = sandbox("<", "", "", -EINVAL);
 
-	CU_ASSERT_PTR_NOT_NULL(strstr(secret, "not below /usr/share"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(up, "not below /usr/share"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(secret, "not under /usr/share"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(up, "not under /usr/share"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(other, "0 of its 1 disks"));
 	CU_ASSERT(*broken);
 }

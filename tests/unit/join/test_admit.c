@@ -81,10 +81,11 @@ static void test_all(void)
 		{ "n2", { "10.0.0.2", "10.1.0.9" }, .why = "has a node n2 already" },
 		/* The same machine by the same token, though it is up by now. */
 		{ "n1", { "10.0.0.1", "10.1.0.1" }, .known_as = 1, .is = ADMIT_AGAIN, .id = 1 },
-		{ "n9", { "10.0.0.1", "10.1.0.1" }, .known_as = 1, .why = "was added as n1" },
+		{ "n9", { "10.0.0.1", "10.1.0.1" }, .known_as = 1,
+		  .why = "was already added as n1" },
 
-		{ "n1", { "10.0.0.1", "10.1.0.1" }, .why = "has a node n1 already, at 10.0.0.1" },
-		{ "n1", { "10.0.0.3", "10.1.0.3" }, .why = "takes its place, --replace n1" },
+		{ "n1", { "10.0.0.1", "10.1.0.1" }, .why = "already has a node n1, at 10.0.0.1" },
+		{ "n1", { "10.0.0.3", "10.1.0.3" }, .why = "replaces it, use --replace n1" },
 		{ "n3", { "10.0.0.1", "10.1.0.3" }, .why = "10.0.0.1 is the address of node n1" },
 		{ "n3", { "10.0.0.3", "10.1.0.1" }, .why = "10.1.0.1 is the address of node n1" },
 		{ "n3", { "10.0.0.3", "10.0.0.2" }, .why = "10.0.0.2 is the address of node n2" },
@@ -102,7 +103,7 @@ static void test_all(void)
 		  { "10.0.0.1", "10.1.0.1" },
 		  .replaces = "n8",
 		  .known_as = 1,
-		  .why = "was added as n1" },
+		  .why = "was already added as n1" },
 
 		{ "n3", { "10.0.0.3", "10.1.0.3" }, 1, 1, .why = "no protocol in common" },
 		{ "n3", { "10.0.0.3", "10.1.0.3" }, 4, 5, .why = "no protocol in common" },
@@ -111,12 +112,12 @@ static void test_all(void)
 		  .feature_max = 3,
 		  .why = "install clusterd 2.0" },
 
-		{ "a b", { "10.0.0.3", "10.1.0.3" }, .why = "is no name" },
-		{ "", { "10.0.0.3", "10.1.0.3" }, .why = "is no name" },
-		{ "n3", { "10.0.0.3" }, .why = "have 2 links each, and this one would have 1" },
+		{ "a b", { "10.0.0.3", "10.1.0.3" }, .why = "is not a valid node name" },
+		{ "", { "10.0.0.3", "10.1.0.3" }, .why = "is not a valid node name" },
+		{ "n3", { "10.0.0.3" }, .why = "have 2 links each, but this node would have 1" },
 		{ "n3", { "10.0.0.3", "fd00::3" }, .why = "--link with an IPv4 address" },
-		{ "n3", { "127.0.0.1", "10.1.0.3" }, .why = "by the address 127.0.0.1" },
-		{ "n3", { "10.0.0.3", "10.0.0" }, .why = "by the address 10.0.0:" },
+		{ "n3", { "127.0.0.1", "10.1.0.3" }, .why = "this machine at 127.0.0.1" },
+		{ "n3", { "10.0.0.3", "10.0.0" }, .why = "this machine at 10.0.0:" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(attempts); i++)
@@ -149,7 +150,7 @@ static void test_network(void)
 	applicant.addresses = addresses;
 	applicant.addresses_n = 1;
 	CU_ASSERT_EQUAL(admit(&applicant, &cluster, &id, why, sizeof(why)), ADMIT_NO);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "move by the network 10.9.0.0/24"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "over the network 10.9.0.0/24"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "node add n3 --address 10.0.0.3 --witness"));
 	/* With fewer links than the others it would take theirs away. */
 	cluster.links_n = applicant.links_n = 2;

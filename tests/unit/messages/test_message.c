@@ -113,7 +113,8 @@ static void test_sentence(void)
 	CU_ASSERT_STRING_EQUAL(released(text, &one), sentence);
 	CU_ASSERT_PTR_NULL(strstr(packed(text, &one), "there"));
 	CU_ASSERT_STRING_EQUAL(released(buf_str(&one), &other), sentence);
-	CU_ASSERT_STRING_EQUAL(words(buf_str(&one), &other), sentence);
+	CU_ASSERT_STRING_EQUAL(words(buf_str(&one), &other),
+			       "there is no VM 'a b' in this cluster; see clusterctl vm list");
 	CU_ASSERT_TRUE(message_read(buf_str(&one), &message));
 	CU_ASSERT_STRING_EQUAL(message.key, "vm.no-such");
 	CU_ASSERT_EQUAL_FATAL(message.args_n, 1);
@@ -141,7 +142,7 @@ static void test_nested(void)
 	snprintf(text, sizeof(text), MSG_VM_NO_SUCH, inner);
 	CU_ASSERT_STRING_EQUAL(words(packed(text, &one), &other),
 			       "there is no VM 'replaced by another request' in this cluster; "
-			       "clusterctl vm list shows all");
+			       "see clusterctl vm list");
 	CU_ASSERT_STRING_EQUAL(released(buf_str(&one), &other),
 			       "there is no VM 'another request took its place' in this cluster; "
 			       "clusterctl vm list shows all");

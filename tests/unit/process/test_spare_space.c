@@ -59,7 +59,7 @@ static void test_small_volume(void)
 	CU_ASSERT_EQUAL(spare_space_check_snapshot("disk", 12 * MIB, &why), 0);
 	CU_ASSERT_EQUAL(why.len, 0);
 	CU_ASSERT_EQUAL(spare_space_check_copy(".", "", &large, &why), -ENOSPC);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "needs 14 MiB, and its volume has 14 MiB"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "needs 14 MiB, but its volume has 14 MiB"));
 	CU_ASSERT_EQUAL(spare_space_check_snapshot("disk", 14 * MIB, &why), -ENOSPC);
 	CU_ASSERT_EQUAL(spare_space_check_snapshot("missing", 0, &why), -ENOENT);
 	CU_ASSERT(chdir("/") == 0 && umount(root) == 0);

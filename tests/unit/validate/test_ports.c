@@ -38,10 +38,10 @@ static void test_say(void)
 	CU_ASSERT_STRING_EQUAL(buf_str(&text),
 			       "UDP 5405-5406 for Corosync, TCP 16514 for libvirtd, "
 			       "TCP 49152-49215 for memory and disks of VMs that move, "
-			       "TCP 21064 for locks of GFS2 (DLM), "
+			       "TCP 21064 for GFS2 locks (DLM), "
 			       "TCP 16515-16522 for clusterctl join, "
 			       "TCP 16523 for clusterctl validate --speed, "
-			       "TCP 16525 for screens of guests, "
+			       "TCP 16525 for guest screens, "
 			       "TCP 16527 for clusterctl validate guests");
 }
 

@@ -173,12 +173,12 @@ static void test_verdicts(void)
 				   "n1" }, CHECK_FAIL, 2, "n2: bmc2: it switches n1" },
 		{ "fencing.switched", { "n1 fence bmc1 = yes" }, CHECK_NONE, 0, "" },
 		{ "fencing.switched", { "n1 switched bmc1 = 2026-12-22", "n3 fence bmc3 = yes" },
-		  CHECK_PASS, 0, "n1: bmc1 2026-12-22; never tried: n2, n3" },
+		  CHECK_PASS, 0, "n1: bmc1 2026-12-22; never tested: n2, n3" },
 		{ "fencing.switched", { "n1 switched bmc1 = 2026-12-22",
 					"n2 switched bmc2 = it did not on 2026-12-21" },
 		  CHECK_FAIL, 2, "n2: bmc2: it did not on 2026-12-21" },
 		{ "system.watchdog-reset", { "n2 reset = 2026-12-22" },
-		  CHECK_PASS, 0, "n2: 2026-12-22; never tried: n1, n3" },
+		  CHECK_PASS, 0, "n2: 2026-12-22; never tested: n1, n3" },
 
 		{ "fencing.proofs", { "n1 proof bmc1 = 10.0.0.1", "n1 proof strip = 10.0.0.9",
 				      "n2 proof bmc2 = 10.0.0.2", "n2 proof strip2 = 10.0.0.2",
@@ -192,8 +192,9 @@ static void test_verdicts(void)
 		  CHECK_PASS, 0, "" },
 		/* With two nodes it is unknown which one is slow. */
 		{ "network.latency", { "n1 token = 1000", "n1 latency link 0 to n2 = 25000" },
-		  CHECK_WARN, 3, "n1, link 0: 25 ms, with a token of 1000 ms; "
-				 "n2, link 0: 25 ms, with a token of 1000 ms" },
+		  CHECK_WARN, 3,
+		  "n1, link 0: 25 ms, with a token timeout of 1000 ms; n2, link 0: 25 ms, with a "
+		  "token timeout of 1000 ms" },
 		/* No token, no measure. */
 		{ "network.latency", { "n1 latency link 0 to n2 = 25000" }, CHECK_NONE, 0, "" },
 
@@ -202,7 +203,7 @@ static void test_verdicts(void)
 		{ "network.gaps", { "n1 token = 1000", "n1 gap link 0 to n2 = 1000",
 				    "n1 gap link 0 to n3 = 500000", "n2 token = 1000",
 				    "n2 gap link 0 to n3 = 900000" },
-		  CHECK_WARN, 4, "n3, link 0: 900 ms, with a token of 1000 ms" },
+		  CHECK_WARN, 4, "n3, link 0: 900 ms, with a token timeout of 1000 ms" },
 
 		{ "network.loss", { "n1 loss link 0 to n2 = 14", "n2 loss link 0 to n1 = 0" },
 		  CHECK_PASS, 0, "" },
@@ -219,7 +220,7 @@ static void test_verdicts(void)
 		/* However many: it may be a firewall. */
 		{ "network.pings", { "n1 pings link 0 to n2 = 0", "n1 pings link 0 to n3 = 970",
 				     "n2 pings link 0 to n3 = 960" },
-		  CHECK_WARN, 4, "n3, link 0: 970 of 1000 do not come back" },
+		  CHECK_WARN, 4, "n3, link 0: 970 of 1000 pings get no reply" },
 
 		{ "network.ports", { "n1 port n2: TCP 1, a = yes", "n2 port n1: TCP 1, a = yes" },
 		  CHECK_PASS, 0, "" },
@@ -239,9 +240,9 @@ static void test_verdicts(void)
 		  CHECK_WARN, 2, "n2: n1: 95 MiB/s" },
 		/* What is too slow to be measured is not good, nor is what nobody could measure. */
 		{ "network.speed", { "n1 speed n2 = less than 1 MiB/s", "n2 speed n3 = 96 MiB/s",
-				     "n3 speed n1 = not measured, no answer at TCP 16523" },
-		  CHECK_WARN, 5, "n1: n2: less than 1 MiB/s; "
-				 "n3: n1: not measured, no answer at TCP 16523" },
+				     "n3 speed n1 = not measured, no answer on TCP port 16523" },
+		  CHECK_WARN, 5,
+		  "n1: n2: less than 1 MiB/s; n3: n1: not measured, no answer on TCP port 16523" },
 
 		{ "network.names", { "n1 name n2 = not found", "n3 name n2 = not found",
 				     "n1 name n3 = yes" },
@@ -251,12 +252,14 @@ static void test_verdicts(void)
 		{ "network.names", { "n1 name n2 = no answer in time", "n3 name n2 = yes" },
 		  CHECK_WARN, 1, "n1: n2: no answer in time" },
 		{ "network.names", { "n1 name n2 = not found", "n3 name n2 = yes",
-				     "n1 name n3 = leads to 10.0.0.9, which it does not have" },
-		  CHECK_WARN, 1, "n1: n2: not found; "
-				 "n1: n3: leads to 10.0.0.9, which it does not have" },
+				     "n1 name n3 = resolves to 10.0.0.9, which is not an address "
+				     "of that node" },
+		  CHECK_WARN, 1,
+		  "n1: n2: not found; n1: n3: resolves to 10.0.0.9, which is not an address of "
+		  "that node" },
 		{ "network.twins", { "n1 twin = yes", "n2 twin = yes",
-				     "n2 twin 10.0.0.2 = 02:00:00:00:00:07 on eth0 has it, too" },
-		  CHECK_FAIL, 2, "n2: 10.0.0.2: 02:00:00:00:00:07 on eth0 has it, too" },
+				     "n2 twin 10.0.0.2 = also used by 02:00:00:00:00:07 on eth0" },
+		  CHECK_FAIL, 2, "n2: 10.0.0.2: also used by 02:00:00:00:00:07 on eth0" },
 		{ "network.bridge-ways", { "n1 bridge br0 = MTU 1500, VLAN 7",
 					   "n2 bridge br0 = MTU 1500, VLAN 7",
 					   "n3 bridge br0 = MTU 1500, VLAN 8" },

@@ -272,7 +272,8 @@ static void test_at_rest(void)
 	/* It has run, whatever the times say; and so it has variables somewhere. */
 	scene.snapshot.generation++;
 	CU_ASSERT_EQUAL(scene_backup(&scene), BACKUP_COMPARED);
-	CU_ASSERT(shell("rm nvram") && scene_copy(&scene) && scene_said(&scene, "UEFI are not in"));
+	CU_ASSERT(shell("rm nvram") && scene_copy(&scene) &&
+		  scene_said(&scene, "UEFI variables are not in"));
 	scene_end(&scene);
 }
 
@@ -321,7 +322,8 @@ static void test_linked_anew(void)
 
 	CU_ASSERT(shell("touch -d yesterday volume/upper; "
 			"qemu-img create -f qcow2 -F qcow2 -b upper volume/newer"));
-	CU_ASSERT(scene_copy(&scene) && scene_said(&scene, "volume/newer is built on disk vda"));
+	CU_ASSERT(scene_copy(&scene) &&
+		  scene_said(&scene, "volume/newer is a newer overlay of disk vda"));
 	scene_end(&scene);
 }
 
@@ -392,7 +394,7 @@ static void test_by_hand(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(scene.reply->removed, name_of(&scene, job)));
 		CU_ASSERT_EQUAL(strstr(scene.reply->text, name_of(&scene, job)) != NULL, job == 3);
 	}
-	CU_ASSERT(scene_said(&scene, "vault1 will not get") && shell(NO_LEFTOVERS));
+	CU_ASSERT(scene_said(&scene, "vault1 will not receive") && shell(NO_LEFTOVERS));
 	scene_end(&scene);
 }
 
@@ -508,7 +510,8 @@ static void test_damaged(void)
 	buf_reset(&why);
 	CU_ASSERT_EQUAL(backup_sums_check(point, NULL, &why), -EBADMSG);
 	buf_printf(&expected,
-		   "vda.qcow2 of %s is damaged, and %s needs it; the newest good point is %s",
+		   "vda.qcow2 of %s is damaged, and %s depends on it; the newest intact restore "
+		   "point is %s",
 		   strrchr(scene.points[2], '/') + 1, point->name,
 		   strrchr(scene.points[1], '/') + 1);
 	CU_ASSERT_STRING_EQUAL(buf_str(&why), buf_str(&expected));
@@ -671,7 +674,7 @@ static void test_source_written(void)
 		clock_sleep(10);
 	CU_ASSERT(shell("touch -d 2001-01-01 volume/vda"));
 	close(fd);
-	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "was written while"));
+	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "was modified while"));
 	CU_ASSERT(shell(NO_LEFTOVERS));
 	scene_end(&scene);
 }
@@ -691,7 +694,7 @@ static void test_hanging_store(void)
 	fd = open(SCENE_VM "/.lock", O_RDONLY | O_CLOEXEC);
 	CU_ASSERT_FATAL(fcntl(fd, F_SETLEASE, F_RDLCK) == 0);
 	scene.order.stall_s = 1;
-	CU_ASSERT(!scene_step(&scene, COPY) && scene_said(&scene, "does not answer"));
+	CU_ASSERT(!scene_step(&scene, COPY) && scene_said(&scene, "is not responding"));
 	close(fd);
 	scene_end(&scene);
 }
@@ -716,7 +719,8 @@ static void test_full_store(void)
 	make_points(&scene, 2);
 	CU_ASSERT(shell("qemu-io -c 'write -P 9 0 4M' volume/vda"));
 	CU_ASSERT(shell("head -c 64k /dev/zero >%s/.joined.killed", scene.points[2]));
-	CU_ASSERT(!scene_copy(&scene) && scene_said(&scene, "has no room") && shell(NO_LEFTOVERS));
+	CU_ASSERT(!scene_copy(&scene) &&
+		  scene_said(&scene, "has no free space") && shell(NO_LEFTOVERS));
 	CU_ASSERT_EQUAL(remove_job(&scene, 1, &why), -ENOSPC);
 	CU_ASSERT(scene_is_true(&scene, 1) && scene_is_true(&scene, 2) && shell(NO_LEFTOVERS));
 	CU_ASSERT(mount(NULL, "store", NULL, MS_REMOUNT | MS_RDONLY, NULL) == 0);
@@ -742,7 +746,7 @@ static void test_full_volume(void)
 	scene_next_job(&scene);
 	start_slowly(&scene);
 	CU_ASSERT(shell("head -c 3M /dev/zero >small/top"));
-	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "merging what the guest writes"));
+	CU_ASSERT(!scene_finish(&scene) && scene_said(&scene, "merging the guest's writes"));
 
 	/* A device has its top on another volume, and that is the one to run out. */
 	CU_ASSERT(shell(": >small/top; qemu-img convert volume/vda device"));
@@ -771,7 +775,7 @@ static void test_after(void)
 	scene_begin(&scene);
 	scene_backup(&scene);
 	scene.order.program = scene_path(&scene, "after");
-	CU_ASSERT(!scene_step(&scene, AFTER) && scene_said(&scene, "is no program"));
+	CU_ASSERT(!scene_step(&scene, AFTER) && scene_said(&scene, "is not an executable program"));
 	setenv("SECRET", "1", 1);
 	CU_ASSERT(run_after(&scene,
 			    "#!/bin/sh\nsleep 9999 &\n"
@@ -786,7 +790,7 @@ static void test_after(void)
 	CU_ASSERT(scene_said(&scene, "status 3") && scene_said(&scene, "29999 30000"));
 	scene.request.deadline_ms = 1;
 	CU_ASSERT(!run_after(&scene, "#!/bin/sh\nsleep 9999", "755"));
-	CU_ASSERT(scene_said(&scene, "has not ended within"));
+	CU_ASSERT(scene_said(&scene, "did not finish within"));
 
 	/* A child that copies keeps it alive for longer than it may stall; complaints do not. */
 	scene.request.deadline_ms = 0;

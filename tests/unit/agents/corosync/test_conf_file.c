@@ -114,7 +114,7 @@ static void test_of_others(void)
 	begin(&place);
 	put(place.path, "totem {\n}\n");
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &first, true, TAKES, why, sizeof(why)), 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "was not written by clusterd: move it away"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "was not written by clusterd: move it aside"));
 	text = content(place.path);
 	CU_ASSERT_STRING_EQUAL(text, "totem {\n}\n");
 	free(text);
@@ -131,7 +131,7 @@ static void test_of_others(void)
 	strstr(text, "3000")[0] = '5';
 	put(place.path, text);
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &second, true, TAKES, why, sizeof(why)), 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "was changed by hand: move it away"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "was edited manually: move it aside"));
 	free(text);
 	end(&place);
 }
@@ -198,7 +198,7 @@ static void test_refused(void)
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &first, true, corosync, why, sizeof(why)), 1);
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &second, true, corosync, why, sizeof(why)),
 			1);
-	CU_ASSERT_STRING_EQUAL(why, "Corosync refuses it: parse error: too new");
+	CU_ASSERT_STRING_EQUAL(why, "Corosync rejects the configuration: parse error: too new");
 	expect(place.path, &first);
 	unlink(corosync);
 	CU_ASSERT_EQUAL(conf_file_install(place.path, &second, true, corosync, why, sizeof(why)),

@@ -74,7 +74,7 @@ static void test_no_daemon(void)
 	char why[DLM_WHY_SIZE] = "";
 
 	CU_ASSERT(!dlm_ask("/nowhere/operator.sock", 2, 20, 5, why));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "does not answer"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "is not responding"));
 }
 
 /* A daemon that has no proof at first. */

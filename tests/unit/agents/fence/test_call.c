@@ -203,25 +203,25 @@ static void test_kinds(void)
 		{ "fence_scsi",
 		  METADATA(ON(" on_target=\"1\" automatic=\"1\"") ACTION("off") ACTION("status")
 				   REST),
-		  "fence_scsi cuts a node off from storage" },
+		  "fence_scsi disconnects a node from storage" },
 		{ "fence_brocade",
 		  METADATA(ON(" automatic=\"1\"") ACTION("off") ACTION("status") REST),
-		  "fence_brocade cuts a node off from storage" },
+		  "fence_brocade disconnects a node from storage" },
 		{ "fence_x",
 		  METADATA(ON(" automatic=\"1\"") ACTION("off") ACTION("reboot")
 				   ACTION("status")),
-		  "cuts a node off from" },
+		  "disconnects a node from" },
 		{ "fence_x",
-		  METADATA(ON("") ACTION("off") ACTION("status")), "cuts a node off from" },
+		  METADATA(ON("") ACTION("off") ACTION("status")), "disconnects a node from" },
 		{ "fence_x",
 		  METADATA(ON(" automatic=\"0\" on_target=\"1\"") ACTION("off") ACTION("reboot")
 				   ACTION("status")),
-		  "cuts a node off from" },
-		{ "fence_kdump", METADATA(ACTION("off") REST), "tell that it is off" },
+		  "disconnects a node from" },
+		{ "fence_kdump", METADATA(ACTION("off") REST), "confirm that it is off" },
 		{ "fence_heuristics_ping",
 		  METADATA(ON(" automatic=\"0\"") ACTION("off") ACTION("reboot") REST),
-		  "tell that it is off" },
-		{ "fence_rcd_serial", METADATA(ACTION("reboot") REST), "tell that it is off" },
+		  "confirm that it is off" },
+		{ "fence_rcd_serial", METADATA(ACTION("reboot") REST), "confirm that it is off" },
 		{ "fence_sbd",
 		  METADATA(ON(" automatic=\"0\"") ACTION("off") ACTION("reboot")
 				   ACTION("status")),
@@ -233,7 +233,8 @@ static void test_kinds(void)
 		{ "fence_x", "<a><actions>" ON("") ACTION("off") ACTION("reboot") ACTION("status")
 				     "</actions></a>", "cannot be read" },
 		{ "fence_x", "<resource-agent>" ON("") ACTION("off") ACTION("reboot")
-				     ACTION("status") "</resource-agent>", "tell that it is off" },
+				     ACTION("status") "</resource-agent>",
+		  "confirm that it is off" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -394,7 +395,8 @@ static void test_proof(void)
 		asked = fence_call(call, stop_fds);
 		CU_ASSERT_EQUAL((int)asked->code, cases[i].asked);
 		if (asked->code == WIRE__AGENT_REPLY__CODE__FAILED && device.status == 2)
-			CU_ASSERT_PTR_NOT_NULL(strstr(asked->text, "which is no proof"));
+			CU_ASSERT_PTR_NOT_NULL(strstr(asked->text,
+						      "does not prove that the power is off"));
 	}
 }
 

@@ -191,9 +191,9 @@ static void test_asks(void)
 		{ "{\"ok\":false,\"why\":\"it is \\\"elsewhere\\\"\"}", "it is \"elsewhere\"",
 		  HOOK_MAY_NOT },
 		{ "{\"ok\":false}", "clusterd on this node gave no reason", HOOK_MAY_NOT },
-		{ "{\"ok\":1}", "its answer cannot be understood", HOOK_NO_ANSWER },
-		{ "{}", "its answer cannot be understood", HOOK_NO_ANSWER },
-		{ "rubbish", "its answer cannot be understood", HOOK_NO_ANSWER },
+		{ "{\"ok\":1}", "its reply cannot be parsed", HOOK_NO_ANSWER },
+		{ "{}", "its reply cannot be parsed", HOOK_NO_ANSWER },
+		{ "rubbish", "its reply cannot be parsed", HOOK_NO_ANSWER },
 		{ "", NULL, HOOK_NO_ANSWER },
 		{ NULL, NULL, HOOK_NO_ANSWER },
 	};

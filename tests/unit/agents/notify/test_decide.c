@@ -118,7 +118,7 @@ static void test_failover(void)
 	TELLS(2, DOWN("a"), "", "");
 	TELLS(40, DOWN("a") "," NODE, LOST, "");
 	TELLS(900, NODE "," ROOM, OVER, "(failover incident 5, begins node n3, begins room)");
-	CU_ASSERT(strstr(buf_str(&texts), "n3 died; 1 VM runs again after 11") != NULL);
+	CU_ASSERT(strstr(buf_str(&texts), "n3 died; 1 VM is running again after 11") != NULL);
 	begin();
 	TELLS(8, DOWN("a"), OVER, "(failover incident 5)");
 	TELLS(8, DOWN("a"), OVER, "(begins vms-down!)");

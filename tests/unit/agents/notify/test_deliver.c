@@ -92,7 +92,7 @@ static void test_programs(void)
 			"delivered"));
 	CU_ASSERT(fares(PROGRAM, "sms", 0700, "echo no modem >&2; exit 3", "with 3: no modem"));
 	CU_ASSERT(fares(PROGRAM, "sms", 0700, "sleep 100", "within 50 ms"));
-	CU_ASSERT(fares(PROGRAM, "sms", 0770, "", "nobody else"));
+	CU_ASSERT(fares(PROGRAM, "sms", 0770, "", "only by root"));
 	CU_ASSERT(fares("{'kind':'mail'}", "other", 0700, "", "sendmail is not installed"));
 }
 
@@ -110,7 +110,8 @@ static void test_secrets(void)
 {
 	CU_ASSERT(fares(WEBHOOK, "curl", 0700, "echo $* $(env) | grep -q 's3\\.\\|Bear' && exit 1\n"
 			"grep -qF 'Bearer s\\\"3\"' && printf 204", "delivered"));
-	CU_ASSERT(fares(WEBHOOK, "curl", 0700, "grep url >&2; exit 6", "not found (curl: 6)"));
+	CU_ASSERT(fares(WEBHOOK, "curl", 0700, "grep url >&2; exit 6",
+			"cannot be resolved (curl: 6)"));
 	CU_ASSERT(fares(WEBHOOK, "curl", 0700, "printf 302", "status 302"));
 }
 

@@ -121,7 +121,7 @@ static void test_read(void)
 	wire_set(&disk->source, "/nowhere/to/be/found");
 	CU_ASSERT_EQUAL(chain_read(&disk, 1, 1000, &now, why, sizeof(why)), -ENOENT);
 	CU_ASSERT_PTR_NOT_NULL(
-		strstr(why, "disk vda (/nowhere/to/be/found) is not there on this node: "));
+		strstr(why, "disk vda (/nowhere/to/be/found) does not exist on this node: "));
 	wire_set(&disk->format, "raw");
 	CU_ASSERT_EQUAL(chain_read(&disk, 1, 1000, &now, why, sizeof(why)), 0);
 	chain_free(&now);
@@ -265,7 +265,7 @@ static void test_place(void)
 	CU_ASSERT_EQUAL(unlink(link), 0);
 	CU_ASSERT_EQUAL(symlink("/dev/null", link), 0);
 	CU_ASSERT_EQUAL(chain_check_place(link, directory, why, sizeof(why)), -EXDEV);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "vdb.raw leads to another place"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "vdb.raw resolves to a location outside"));
 	CU_ASSERT_EQUAL(chain_check_place(by_up, directory, why, sizeof(why)), -EXDEV);
 	/* Storage from which no node is cut off is not checked. */
 	CU_ASSERT_EQUAL(chain_check_place(link, "/srv", why, sizeof(why)), 0);

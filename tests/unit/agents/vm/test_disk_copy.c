@@ -159,7 +159,7 @@ static void test_unfit_images(void)
 		    "internal snapshots");
 	check_unfit("qcow2", "qemu-img create -f qcow2 -u -b base -F raw $1 1M", "backing file");
 	check_unfit("qcow2", "qemu-img create -f qcow2 -o data_file=${1%/*}/data $1 1M",
-		    "second file");
+		    "external data file");
 	check_unfit("qcow2", "echo QFI >$1", "cannot be read");
 	check_unfit("vmdk", "echo >$1", "neither raw nor qcow2");
 	check_unfit("raw", "echo >$1.real && ln -s $1.real $1", "is a link");

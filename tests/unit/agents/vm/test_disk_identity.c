@@ -60,7 +60,7 @@ static void test_boot(void)
 		CU_ASSERT_EQUAL(check(dir, root, UUID, disks, NULL), 0);
 	boot(root, "../../sdb");
 	CU_ASSERT_EQUAL(check(dir, root, UUID, disks, NULL), -ESTALE);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "ran here last, which was /dev/disk/by-id/wwn-one: "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "specify /dev/disk/by-id/wwn-one for the old device"));
 	CU_ASSERT(disk_identity_doubts(dir, root, "/dev/sda"));
 	CU_ASSERT(!disk_identity_doubts(dir, root, "/dev/sdb"));
 	CU_ASSERT(disk_identity_doubts(dir, "/nowhere", "/dev/sda"));
@@ -119,7 +119,8 @@ static void test_found_running(void)
 	/* udev has not examined the disks yet. */
 	CU_ASSERT(!disk_identity_note(dir, "/nowhere", UUID, disks, 1));
 	CU_ASSERT_EQUAL(check(dir, "/nowhere", UUID, disks, NULL), -ESTALE);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "was /dev/disk/by-id/wwn-one when it ran here last"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why,
+				      "was /dev/disk/by-id/wwn-one when the VM last ran here"));
 	/* An edit has put the disk on another bus. */
 	boot(root, "../../sdb");
 	disk.target = (char *)"sda";
@@ -128,7 +129,7 @@ static void test_found_running(void)
 	CU_ASSERT_EQUAL(check(dir, root, "new", disks, "/dev/sda="), -ESTALE);
 	CU_ASSERT_EQUAL(check(dir, root, "new", disks, "/dev/sda=/dev/disk/by-id/wwn-one"),
 			-ESTALE);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "write /dev/disk/by-id/wwn-one into"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "use /dev/disk/by-id/wwn-one in the definition"));
 	CU_ASSERT_EQUAL(check(dir, root, "new", disks, "/dev/sda=/dev/disk/by-id/wwn-two"), 0);
 	disk_identity_forget(dir, "new");
 	CU_ASSERT(disk_identity_doubts(dir, root, "/dev/sda"));

@@ -206,7 +206,7 @@ static void test_leave(void)
 	own = mem_printf("%s/own", top);
 	CU_ASSERT_FALSE(image_files_can_leave(xml, uuid, (const char *[]){ volume }, 1, why,
 					      sizeof(why)));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "own/base.raw of its disk vda is on this node alone"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "own/base.raw of disk vda is local to this node"));
 	CU_ASSERT(image_files_can_leave(xml, uuid, (const char *[]){ volume, own }, 2, why,
 					sizeof(why)));
 	end();

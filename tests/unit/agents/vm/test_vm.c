@@ -28,7 +28,7 @@ static void begin(void)
 {
 	int pair[2];
 
-	agent = (struct agent){ .uri = "test:///default", .why = "libvirtd has not answered yet" };
+	agent = (struct agent){ .uri = "test:///default", .why = "libvirtd has not responded yet" };
 	CU_ASSERT_EQUAL_FATAL(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair), 0);
 	CU_ASSERT_EQUAL_FATAL(channel_new(pair[0], &agent.channel), 0);
 	daemon_fd = pair[1];

@@ -150,7 +150,7 @@ static void test_hangs(void)
 	CU_ASSERT_EQUAL(seen->luns[1]->size_mib, 32);
 	CU_ASSERT_EQUAL(seen->luns[0]->content, WIRE__SEEN_LUN__CONTENT__SILENT);
 	CU_ASSERT_STRING_NOT_EQUAL(seen->luns[0]->what, "");
-	CU_ASSERT_STRING_EQUAL(seen->luns[2]->what, "no path to it works");
+	CU_ASSERT_STRING_EQUAL(seen->luns[2]->what, "it has no working path");
 	wire_free(seen);
 	tgtd_stall(&arrays[0], false);
 	fake_root_remove(root);

@@ -444,7 +444,7 @@ static bool send_cut(size_t budget)
 static void test_resume(void)
 {
 	begin();
-	CU_ASSERT(!send_cut(2 * MIB + 512 * KIB) && site_said("cut") && site_count(B) == 0);
+	CU_ASSERT(!send_cut(2 * MIB + 512 * KIB) && site_said("or lost") && site_count(B) == 0);
 	step(A, 0, NULL);
 	CU_ASSERT(site_sent(A, B) < 3 * MIB);
 	CU_ASSERT(site_count(B) == 2 && site_is_true(B) && shell(NO_PART));
@@ -577,7 +577,7 @@ static void test_full_store(void)
 	site_sent(A, B);
 	site_write(A, 0, 4 * MIB, -1);
 	site_point(A, NULL);
-	CU_ASSERT(!site_send(A, B) && site_said("has no room") && shell(NO_PART));
+	CU_ASSERT(!site_send(A, B) && site_said("has no free space") && shell(NO_PART));
 	CU_ASSERT(site_count(B) == 1 && site_is_true(B));
 	CU_ASSERT(mount(NULL, "b/store", NULL, MS_REMOUNT, "size=16m") == 0);
 	site_sent(A, B);
@@ -716,7 +716,7 @@ static void test_strangers(void)
 	CU_ASSERT(!greet(&site_c, &B->place) && site_said("does not know this cluster"));
 	place = B->place;
 	place.key = site_c.identity.key;
-	CU_ASSERT(!greet(A, &place) && site_said("another key"));
+	CU_ASSERT(!greet(A, &place) && site_said("key does not match"));
 	CU_ASSERT(!greet(A, &site_c.place) && site_said("refused") && shell("! test -e asked"));
 	line = bad_line(MIB, false, &way);
 	way.place.addresses = two;

@@ -405,7 +405,7 @@ static bool scattered_is_refused(void)
 		r = peer_stream_put(&stream, &(struct backup_extent){ at, 512, sector }, &why);
 	if (r == 0 && peer_stream_end(&stream, &why) == 0)
 		peer_line_ask(line, json_pack("{ss}", "ask", "commit"), NULL, &why);
-	return strstr(buf_str(&why), "gives a 4 MiB of room");
+	return strstr(buf_str(&why), "limits a to 4 MiB");
 }
 
 static void test_room(void)

@@ -257,7 +257,7 @@ static void test_too_large(void)
 	memset(request, ' ', sizeof(request) - 1);
 	all = answer_to(&desk, request);
 	text = json_dumps(all, 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(text, "the request has 65 KiB, and may have 64 KiB"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "the request is 65 KiB, but the limit is 64 KiB"));
 	free(text);
 	json_decref(all);
 	/* The next one is answered as if nothing had been. */
@@ -467,7 +467,7 @@ static void test_disks_of_others(void)
 		const char *agent_dir;
 		const char *refusal;		/* NULL: it is handed in */
 	} cases[] = {
-		{ "vm-add", "link", "", false, "agents", "/a: two guests that write to one disk" },
+		{ "vm-add", "link", "", false, "agents", "/a, and two guests writing to it" },
 		{ "vm-add", "/a", "", false, "agents", "VM web0, where it is called /tmp/" },
 		{ "vm-disk-add", "link", "", false, "agents", "belongs to VM web0" },
 		{ "vm-add", "b", "", false, "agents", NULL },
@@ -734,7 +734,7 @@ static void test_backup_refused(void)
 	run(&desk, 100);
 	memset(answer, 0, sizeof(answer));
 	CU_ASSERT(recv(desk.fd, answer, sizeof(answer) - 1, MSG_DONTWAIT) > 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(answer, "'backup' has no key 'file'"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(answer, "'backup' does not accept the key 'file'"));
 	ask(&desk, "{\"id\":3,\"do\":\"backup\"}");
 	run(&desk, 1);
 	shutdown(desk.fd, SHUT_RDWR);

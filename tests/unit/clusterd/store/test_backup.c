@@ -179,7 +179,7 @@ static void test_damaged(void)
 	CU_ASSERT_EQUAL(store_start(store), 0);
 	CU_ASSERT_EQUAL(store_backup_begin(store), 0);
 	CU_ASSERT_EQUAL(wait_for(store, false, &copy, why, sizeof(why)), -EIO);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "what was copied is damaged"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "the copy is damaged"));
 	/* The store itself goes on. */
 	CU_ASSERT_EQUAL(store_submit(store, batch(1), 2, 1), 0);
 	store_close(store);

@@ -201,7 +201,7 @@ static void test_tables_damaged(void)
 		store_close(store);
 		flip("CREATE TABLE request", words[i]);
 		CU_ASSERT_EQUAL(store_open(dir, &store, why, sizeof(why)), -EBADMSG);
-		CU_ASSERT_PTR_NOT_NULL(strstr(why, "its tables are not those of schema 5"));
+		CU_ASSERT_PTR_NOT_NULL(strstr(why, "its tables do not match schema 5"));
 		remove_dir();
 		make_dir();
 		make_old(STORE_SCHEMA_VERSION - 1);
@@ -269,8 +269,9 @@ static void test_steps_in_order(void)
 	CU_ASSERT_EQUAL(open_newer(7, wrong_step, wrong_step, why, sizeof(why)), 0);
 	/* The daemon of today keeps off, and says what to do. */
 	CU_ASSERT_EQUAL(store_open(dir, &store, why, sizeof(why)), -EPROTO);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "(its schema is 7, this clusterd knows 5)"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "a newer clusterd: install that version again"));
+	CU_ASSERT_PTR_NOT_NULL(
+		strstr(why, "(it has schema 7, but this clusterd supports only up to 5)"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "a newer clusterd: reinstall that version"));
 	expect_sql("PRAGMA user_version", "7 ");
 	remove_dir();
 }
@@ -282,8 +283,9 @@ static void test_step_fails(void)
 	make_dir();
 	make_old(1);
 	CU_ASSERT_EQUAL(open_newer(7, step_6, wrong_step, why, sizeof(why)), -ENOTSUP);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "cannot be brought from schema 6 to 7: no such column"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "install the clusterd again that wrote it"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why,
+				      "cannot be upgraded from schema 6 to 7: no such column"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "reinstall the clusterd version that wrote it"));
 	/* Nothing is left of the steps before. */
 	expect_sql("PRAGMA user_version; SELECT count(*) FROM sqlite_schema WHERE name = 'third'; "
 		   "SELECT count(*) FROM pragma_table_info('meta')", "1 0 2 ");

@@ -627,8 +627,9 @@ static void test_newer_version(void)
 	fill();
 	sql("PRAGMA user_version = 99; PRAGMA application_id = 0x636c7563");
 	CU_ASSERT_EQUAL(store_open(dir, &store, why, sizeof(why)), -EPROTO);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "newer clusterd: install that version again"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "its schema is 99, this clusterd knows 5"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "newer clusterd: reinstall that version"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why,
+				      "it has schema 99, but this clusterd supports only up to 5"));
 	/* A version alone is a header that is damaged. */
 	sql("PRAGMA application_id = 0x636c7502");
 	CU_ASSERT_EQUAL(store_open(dir, &store, why, sizeof(why)), -EBADMSG);
@@ -697,7 +698,7 @@ static int open_with_room(unsigned long long bytes)
 		    mount("tmpfs", dir, "tmpfs", 0, options) < 0)
 			_exit(EPERM);
 		error = store_open(dir, &store, why, sizeof(why));
-		if (error == -ENOSPC && !strstr(why, "the file system is full: make room"))
+		if (error == -ENOSPC && !strstr(why, "the file system is full: free up some space"))
 			_exit(EINVAL);
 		_exit(-error);
 	}

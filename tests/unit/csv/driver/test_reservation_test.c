@@ -175,11 +175,11 @@ static void test_no_cut_off(void)
 
 	begin(lun);
 	lun->wrong_cut = true;
-	check(SCRIPT_FAILED, "n1 cannot cut the other one off");
+	check(SCRIPT_FAILED, "n1 cannot cut off the other node");
 	check_untouched(lun);
 	lun->wrong_cut = false;
 	lun->lets_all_write = true;
-	check(SCRIPT_FAILED, "n2 may write without being registered");
+	check(SCRIPT_FAILED, "n2 can write without being registered");
 	check_untouched(lun);
 	end();
 }
@@ -190,7 +190,7 @@ static void test_late(void)
 	stage.late = 2;
 	check(SCRIPT_DONE, "");
 	stage.late = 3;
-	check(SCRIPT_SILENT, "gave no answer in time");
+	check(SCRIPT_SILENT, "did not answer in time");
 	end();
 }
 
@@ -203,7 +203,7 @@ static void test_dies(void)
 	begin(lun);
 	for (size_t i = 0; i < ARRAY_SIZE(turns); i++) {
 		stage.left = turns[i];
-		check(SCRIPT_SILENT, "gave no answer in time");
+		check(SCRIPT_SILENT, "did not answer in time");
 		CU_ASSERT_TRUE(count_keys(lun) > 0);
 		CU_ASSERT_EQUAL(lun->type, 5);
 		stage.left = FOR_EVER;
@@ -221,7 +221,7 @@ static void test_write_hangs(void)
 
 	begin(lun);
 	second->hold = true;
-	check(SCRIPT_UNKNOWN, "n1 keeps its write out by a reservation");
+	check(SCRIPT_UNKNOWN, "n1 blocks the pending write with a reservation");
 	fake_lun_settle(lun);
 	CU_ASSERT_EQUAL(second->writes, 0);
 	CU_ASSERT_EQUAL(lun->type, 5);
@@ -239,12 +239,12 @@ static void test_inconclusive(void)
 	struct fake_lun *lun = fake_lun_new(SIZE / 2);
 
 	begin(lun);
-	check(SCRIPT_UNFIT, "it is too small for a volume");
+	check(SCRIPT_UNFIT, "the LUN is too small for a volume");
 	end();
 	lun = fake_lun_new(SIZE);
 	begin(lun);
 	lun->nexus[0].down = true;
-	check(SCRIPT_UNKNOWN, "says nothing of the array");
+	check(SCRIPT_UNKNOWN, "the test of the array is inconclusive");
 	lun->nexus[0].down = false;
 	check_untouched(lun);
 	end();
@@ -278,7 +278,7 @@ static void test_unfit(void)
 
 	begin(lun);
 	lun->nexus[7].key = reservation_key_make_test(OTHER, 1, RUN);
-	check(SCRIPT_UNFIT, "somebody else has registered the key 0xc6");
+	check(SCRIPT_UNFIT, "something else has registered the key 0xc6");
 	CU_ASSERT_EQUAL(lun->nexus[7].key, reservation_key_make_test(OTHER, 1, RUN));
 	CU_ASSERT_EQUAL(count_keys(lun), 1);
 	lun->nexus[7].key = 0;
@@ -287,13 +287,14 @@ static void test_unfit(void)
 	CU_ASSERT_EQUAL(lun_format(as_lun, &header), 0);
 	lun_close(as_lun);
 	before = mem_dup(lun->data, SIZE);
-	check(SCRIPT_UNFIT, "is not empty, and is left alone: there is volume data1 of cluster");
+	check(SCRIPT_UNFIT,
+	      "is not empty and was left untouched: it contains volume data1 of cluster");
 	CU_ASSERT_EQUAL(memcmp(before, lun->data, SIZE), 0);
 	CU_ASSERT_EQUAL(count_keys(lun), 0);
 	memset(lun->data, 0, SIZE);
 
 	fake_root_put(stage.root, "proc/swaps", "Filename\n/dev/sda partition\n");
-	check(SCRIPT_UNFIT, "is in use on this node, and is left alone: swap");
+	check(SCRIPT_UNFIT, "is in use on this node and was left untouched: swap");
 	check_untouched(lun);
 	end();
 }
@@ -338,7 +339,7 @@ static void test_target(void)
 	CU_ASSERT_TRUE(check(SCRIPT_DONE, ""));
 	/* Its node has logged in again meanwhile, and tgt keeps the key of the session before. */
 	stage.left = 4;
-	check(SCRIPT_SILENT, "gave no answer in time");
+	check(SCRIPT_SILENT, "did not answer in time");
 	stage.left = FOR_EVER;
 	for (size_t i = 0; i < NODES; i++) {
 		scsi_close(stage.sessions[i]);

@@ -26,7 +26,7 @@ static void test_sentence(void)
 		{ "Hook script execution failed: internal error: Child process (LC_ALL=C PATH=/bin "
 		  "/etc/libvirt/hooks/qemu.d/site web1 prepare begin -) unexpected exit status 1: ",
 		  true,
-		  "the hook /etc/libvirt/hooks/qemu.d/site refuses it, and does not say why" },
+		  "the hook /etc/libvirt/hooks/qemu.d/site refused without giving a reason" },
 		{ "Hook script execution failed", true, "Hook script execution failed" },
 	};
 

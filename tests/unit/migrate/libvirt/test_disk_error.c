@@ -32,23 +32,23 @@ static void test_explained(void)
 		const char *said, *text; /* NULL: that alone */
 	} cases[] = {
 		{ "Cannot access storage file '/s/a.raw': No such file or directory",
-		  "disk vda (/s/a.raw) is not there on this node: mount its storage, or correct "
+		  "disk vda (/s/a.raw) does not exist on this node: mount its storage, or correct "
 		  "its path (Cannot access storage file '/s/a.raw': No such file or directory)" },
 		{ QEMU "-device {\"drive\":\"x\"}: " IN_USE "\nIs another process using the image "
 		       "[/s/a.raw.2]?",
-		  "disk vdb (/s/a.raw.2) is in use by another process: that may be this very VM, "
-		  "which runs elsewhere, or a dead node's lock on NFS: look with virsh list on "
-		  "every node first, and end nothing before that; if it is neither, find what has "
-		  "it open, on any node (fuser -v) (" QEMU "-device {\"drive\":\"x\"}: " IN_USE
-		  " Is another process using the image [/s/a.raw.2]?)" },
+		  "disk vdb (/s/a.raw.2) is in use by another process: this VM may be running "
+		  "elsewhere, or a dead node may hold an NFS lock: run virsh list on every node "
+		  "before you kill anything; if it is neither, find the process that has the file "
+		  "open, on any node (fuser -v) (" QEMU "-device {\"drive\":\"x\"}: " IN_USE " Is "
+		  "another process using the image [/s/a.raw.2]?)" },
 		{ QEMU "-blockdev {\"filename\":\"/s/a.raw\"}: Could not open '/s/a.raw': "
 		       "Permission denied",
-		  "disk vda (/s/a.raw) may not be opened on this node: check its owner and mode, "
-		  "those of the directories above it, and what AppArmor or SELinux denied "
+		  "disk vda (/s/a.raw) is not accessible on this node: check the owner and mode of "
+		  "the file and its parent directories, and look for AppArmor or SELinux denials "
 		  "(journalctl -k) (" QEMU "-blockdev {\"filename\":\"/s/a.raw\"}: Could not open "
 		  "'/s/a.raw': Permission denied)" },
 		{ "Could not open '/s/base.raw': No such file or directory",
-		  "a backing file of disk vdb (/s/a.raw.2) is not there on this node: mount its "
+		  "a backing file of disk vdb (/s/a.raw.2) does not exist on this node: mount its "
 		  "storage, or correct its path (Could not open '/s/base.raw': No such file or "
 		  "directory)" },
 		{ "Could not open '/s/a.raw': filesystem does not support O_DIRECT",
@@ -82,16 +82,17 @@ static void test_said(void)
 		const char *said, *text;
 	} cases[] = {
 		{ "No such file or directory",
-		  "disk vda (/s/a) is not there on n: mount its storage, or correct its path (No "
+		  "disk vda (/s/a) does not exist on n: mount its storage, or correct its path (No "
 		  "such file or directory)" },
-		{ "Input/output error", "disk vda (/s/a) cannot be read on n: see to its storage "
-					"(journalctl -k) (Input/output error)" },
+		{ "Input/output error",
+		  "disk vda (/s/a) cannot be read on n: check its storage (journalctl -k) "
+		  "(Input/output error)" },
 		{ "qemu-img: Could not open '/s/a': Image is not in qcow2 format",
-		  "disk vda (/s/a) is no image of its format: correct the type of its driver, or "
-		  "restore the image (qemu-img: Could not open '/s/a': Image is not in qcow2 "
+		  "disk vda (/s/a) is not in the configured image format: correct its driver type, "
+		  "or restore the image (qemu-img: Could not open '/s/a': Image is not in qcow2 "
 		  "format)" },
 		{ "qemu-img: Could not open '/s/b': No such file or directory",
-		  "a backing file of disk vda (/s/a) is not there on n: mount its storage, or "
+		  "a backing file of disk vda (/s/a) does not exist on n: mount its storage, or "
 		  "correct its path (qemu-img: Could not open '/s/b': No such file or directory)" },
 	};
 	Wire__Disk *disk = new_disk("vda", "/s/a", NULL);
@@ -116,9 +117,10 @@ static void test_definition(void)
 	char text[400];
 
 	disk_error_explain_xml(xml, "the destination", said, text, sizeof(text));
-	CU_ASSERT_STRING_EQUAL(text, "disk vda (/s/a) is not there on the destination: mount its "
-				     "storage, or correct its path (Cannot access '/s/a': No such "
-				     "file or directory)");
+	CU_ASSERT_STRING_EQUAL(text,
+			       "disk vda (/s/a) does not exist on the destination: mount its "
+			       "storage, or correct its path (Cannot access '/s/a': No such file "
+			       "or directory)");
 	disk_error_explain_xml("rubbish", "the destination", said, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text, said);
 	disk_error_explain_xml(NULL, "the destination", said, text, sizeof(text));

@@ -64,10 +64,10 @@ static void test_start_of_what_is_there(void)
 		enum outcome_code code;
 		const char *text;
 	} cases[] = {
-		{ "the same order again", 12, 3, OUTCOME_OK, "running already" },
-		{ "a later right", 12, 4, OUTCOME_FAILED, "left alone" },
-		{ "an earlier right", 12, 2, OUTCOME_FAILED, "left alone" },
-		{ "another VM", 13, 3, OUTCOME_FAILED, "left alone" },
+		{ "the same order again", 12, 3, OUTCOME_OK, "was already running" },
+		{ "a later right", 12, 4, OUTCOME_FAILED, "left untouched" },
+		{ "an earlier right", 12, 2, OUTCOME_FAILED, "left untouched" },
+		{ "another VM", 13, 3, OUTCOME_FAILED, "left untouched" },
 	};
 	virConnectPtr conn = open_libvirt();
 	struct outcome outcome = start(conn, 12, 3);
@@ -93,7 +93,7 @@ static void test_stranger(void)
 	virDomainFree(domain);
 	outcome = start(conn, 12, 3);
 	CU_ASSERT_EQUAL(outcome.code, OUTCOME_FAILED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.text, "left alone"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.text, "left untouched"));
 	CU_ASSERT(runs(conn));
 	virConnectClose(conn);
 }

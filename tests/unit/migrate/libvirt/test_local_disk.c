@@ -215,8 +215,8 @@ int statfs(const char *path, struct statfs *fs)
 static void test_advice(void)
 {
 	static const char *const advices[] = {
-		"if all nodes do share that place",
-		"if you mount that XFS on one node after the other",
+		"if all nodes do share that storage",
+		"if you mount that XFS on only one node at a time",
 	};
 	char file[] = "/dev/shm/clusterd-own-XXXXXX", advice[OWN_ADVICE_SIZE];
 	int fd = mkstemp(file);

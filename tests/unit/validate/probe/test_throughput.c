@@ -72,7 +72,7 @@ static void test_taken(void)
 
 	measure(ports[PORT_SPEED].first, &found);
 	CU_ASSERT_STRING_EQUAL(findings_value(&found, "speed"),
-			       "not measured, VMs use TCP 16523");
+			       "not measured, VMs use TCP port 16523");
 }
 
 UNIT_MAIN("validate/probe/throughput", { "guest", test_guest }, { "taken", test_taken })

@@ -984,7 +984,8 @@ static void test_partial(void)
 	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK_AS("new", "vda"))), "");
 	CU_ASSERT(status_says(world, MSG_BACKUP_IMPOSSIBLE));
 	message_words(back_up(world), &refusal);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&refusal), "start it, or use clusterctl vm discard"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&refusal),
+				      "start the VM, or run clusterctl vm discard"));
 	world_free(world);
 }
 

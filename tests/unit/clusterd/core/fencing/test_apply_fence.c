@@ -686,7 +686,7 @@ static void check_told_tests(bool with_messages)
 		"device bmc cannot prove that n2 is dead, its test from n1 failed: no route",
 		"device bmc can prove again that n2 is dead; it answered: on",
 		("device bmc cannot prove that n2 is dead, its test from n1 failed: it called n2 "
-		 "off while that was up: it switches another machine"),
+		 "off while the node was up, so it controls another machine"),
 	};
 
 	if (with_messages)
@@ -731,7 +731,8 @@ static void test_messages(void)
 	json = wire_to_json(&state_fence_named(fixture->state, "bmc")->base, true);
 	words_show(json);
 	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(json, "test_result")),
-			       "it reported n2 off while that was up: it switches another machine");
+			       "it reported n2 off while the node was up, so it controls another "
+			       "machine");
 	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(json, "test_result_message")),
 			       "fence.wrong-machine");
 	json_decref(json);
