@@ -32,10 +32,10 @@ refused 1 "for backups" ctl vm backup now $name
 refused 1 "for backups" ctl vm set $name backup=02:00
 add_vault
 done_ lab exec n1 ln -s /clusterstorage/.vault /var/link
-has "the warning" "leads into volume shared" "$(ctl volume add link dir:/var/link --declared-shared --for backups --no-wait 2>&1)"
+has "the warning" "is inside volume shared" "$(ctl volume add link dir:/var/link --declared-shared --for backups --no-wait 2>&1)"
 done_ ctl volume remove link
 refused 1 "sun 03:00" ctl vm set $name backup=25:00
-refused 1 "holds no disks" ctl vm add squatter --disk vault:1M --memory 32M --cpus 1 --stopped
+refused 1 "cannot hold VM disks" ctl vm add squatter --disk vault:1M --memory 32M --cpus 1 --stopped
 done_ ctl vm set $name backup='sun 02:00' backup_keep=3
 has "the list" "none yet" "$(ctl vm list)"
 done_ ctl vm start $name
@@ -73,8 +73,8 @@ drained=$(owner $name)
 echo "<domainbackup mode='pull'><server transport='unix' socket='/tmp/other.sock'/><disks><disk name='vda'
 	type='file'><scratch file='/clusterstorage/$name.scratch'/></disk></disks></domainbackup>" >"$lab_dir/shared/other.xml"
 done_ lab exec "$drained" virsh backup-begin $name /clusterstorage/other.xml
-refused 1 "another tool is backing it up" ctl vm migrate $name --live
-refused 1 "another tool is backing it up" ctl vm migrate $name --quick
+refused 1 "another tool is backing up the VM" ctl vm migrate $name --live
+refused 1 "another tool is backing up the VM" ctl vm migrate $name --quick
 done_ ctl vm backup now $name --no-wait
 has_waited() { (($(count_events backup.other-awaited) == 1)); }
 until_true "ours waits" has_waited
@@ -122,7 +122,7 @@ is_given_up() { stop_servers || true; is_tidy $name; }
 until_true "it is stopped" stop_servers
 steps_on
 until_true "its snapshot is merged" is_given_up
-has "the warning" "backup has failed.* 5 s" "$(ctl vm show $name)"
+has "the warning" "backup failed.* 5 s" "$(ctl vm show $name)"
 done_ ctl settings set backup.stall_s 600
 done_ ctl settings set backup.bandwidth_mib_s 0
 
@@ -130,7 +130,7 @@ note "a store that is full"
 lab exec n1 sh -c 'mkdir /var/small && mount -t tmpfs -o size=1M none /var/small'
 done_ ctl volume add small dir:/var/small --declared-shared --for backups
 done_ ctl vm set $name backup_to=small
-refused 1 "room" ctl vm backup now $name
+refused 1 "no free space" ctl vm backup now $name
 equal "what it has left there" "" "$(lab exec n1 find /var/small -name '*.qcow2')"
 refused 1 "is backed up to small" ctl volume remove small
 done_ lab exec n1 umount /var/small
@@ -152,7 +152,7 @@ back_up compared
 
 note "the raw disk becomes tracked"
 done_ ctl vm disk track $name vda
-refused 1 "tracked already" ctl vm disk track $name vda
+refused 1 "already tracked" ctl vm disk track $name vda
 back_up tracked
 back_up tracked
 equal "how vda was copied" tracked "$(kind_in "$point" vda)"
@@ -162,7 +162,7 @@ done_ ctl vm disk grow $name vda 12M # though the power-off has broken its bitma
 note "points that are of no use after all"
 echo damage >>"$vault/$point/vdb.qcow2"
 refused 1 "" ctl vm backup verify $name --sums
-has "the status" "needs a new backup.*failed a verification" "$(ctl status || true)"
+has "the status" "needs a new backup.*failed verification" "$(ctl status || true)"
 back_up full
 equal "it is overdue" false "$(vm_of $name 'd["backup"]["overdue"]')"
 done_ ctl volume remove small

@@ -74,9 +74,9 @@ note "a merge for which there is no space"
 done_ ctl vm start $name
 done_ ctl vm snapshot add $name s
 write 40M
-refused 1 "stays as it was.*free some space" on_n1 vm snapshot remove $name s --plan
-refused 1 "stays as it was.*free some space" on_n1 vm snapshot remove $name s
-refused 1 "stays as it was.*free some space" on_n2 vm snapshot remove $name s
+refused 1 "is unchanged.*free some space" on_n1 vm snapshot remove $name s --plan
+refused 1 "is unchanged.*free some space" on_n1 vm snapshot remove $name s
+refused 1 "is unchanged.*free some space" on_n2 vm snapshot remove $name s
 equal "its snapshot" "ready false" "$(snapshot state) $(snapshot partly_merged)"
 done_ ctl vm backup now $name
 done_ on_n1 vm snapshot revert $name s --stop --yes
@@ -88,11 +88,11 @@ done_ ctl vm snapshot remove $name s --no-wait
 has_begun() { [[ $(snapshot partly_merged) == true ]]; }
 until_true "it has begun" has_begun
 done_ ctl vm cancel $name
-has "the status" "gets no backup.*vm snapshot remove $name s " "$(ctl status || true)"
+has "the status" "cannot be backed up.*vm snapshot remove $name s " "$(ctl status || true)"
 done_ lab exec n1 fallocate -l 45M /var/small/ballast
-refused 1 "no longer holds up backups" on_n1 vm snapshot remove $name s
+refused 1 "no longer blocks backups" on_n1 vm snapshot remove $name s
 equal "problems" "[]" "$({ ctl status --json || true; } | field 'd["stalled_disks"]')"
-refused 1 "may have merged a part" on_n1 vm snapshot revert $name s --stop --yes
+refused 1 "may have partly merged" on_n1 vm snapshot revert $name s --stop --yes
 done_ lab exec n1 rm /var/small/ballast
 done_ ctl vm backup now $name
 

@@ -31,7 +31,7 @@ put_mark $name unsaved
 done_ ctl node drain n2 --timeout 600s
 done_ ctl node resume n2
 until_true "its snapshot is merged, though AppArmor has new rules for it" is_tidy $name
-has "the warning" "backup has failed" "$(ctl vm show $name)"
+has "the warning" "backup failed" "$(ctl vm show $name)"
 put_mark $name unsaved
 signal_nas CONT
 done_ ctl settings set backup.stall_s 600

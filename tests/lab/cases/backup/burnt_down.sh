@@ -22,8 +22,8 @@ typed() { # NODE BEGINNING [MORE WORDS...]
 		s,nfs:nas2:[^ ]*,dir:/var/vault --declared-shared,; s,nfs:nas3:[^ ]*,dir:/var/new --declared-shared,
 		s,/(mnt|clusterstorage)/store,/var/vault,; s/02:00/$far_off/" <<<"$line")
 	# shellcheck disable=SC2086	# these are words
-	/usr/bin/python3 -IS "$lab_home/lib/answer.py" "^(Passphrase|The same again): $=$passphrase" \
-		"^Write the name.*: $=$cluster" -- "$lab_home/lab" -d "$lab_dir" exec "$1" $line "${@:3}"
+	/usr/bin/python3 -IS "$lab_home/lib/answer.py" "^(Passphrase|Repeat the passphrase): $=$passphrase" \
+		"^Type the name.*: $=$cluster" -- "$lab_home/lab" -d "$lab_dir" exec "$1" $line "${@:3}"
 }
 of_backup() { { ctl status --json || true; } | field 'd["cluster_backup"]["'"$1"'"]'; }
 has_no_warning() { [[ -z $(of_backup warning) ]]; }
@@ -78,7 +78,7 @@ done_ typed n1 'volume add store'
 done_ typed n1 'vm set web1'
 done_ ctl settings set cluster_backup.schedule "$far_off"
 warning_is cluster-backup.missing || fail "nothing warns of a store without the cluster's backup"
-refused 3 'has no backup of a cluster' typed n1 'cluster backup unpack'
+refused 3 'contains no cluster backup' typed n1 'cluster backup unpack'
 passphrase=short refused 2 'too short' typed n1 'cluster backup enable'
 passphrase=ääääääää refused 2 'too short' typed n1 'cluster backup enable'
 done_ typed n1 'cluster backup enable'
@@ -90,8 +90,8 @@ equal "archives after one that was not due" 1 "$(archives | wc -l)"
 note "a store that is full, and a key that has changed"
 folder=$(dirname "$(archives)")
 lab exec n2 mount -t tmpfs -o size=8k none "/var/vault/${folder##*/}"
-refused 1 'no room' ctl_on n2 cluster backup now
-until_true "that is a warning" warning_is cluster-backup.problem 'why~on n2.*no room'
+refused 1 'no free space' ctl_on n2 cluster backup now
+until_true "that is a warning" warning_is cluster-backup.problem 'why~on n2.*no free space'
 lab exec n2 umount "/var/vault/${folder##*/}"
 lab exec n2 sh -c 'cd /etc/clusterd && mv secret.key right && head -c 32 /dev/urandom >secret.key'
 refused 1 'secret key has changed' ctl_on n2 cluster backup now
@@ -125,42 +125,42 @@ note "the fire"
 for node in $(nodes); do lab exec "$node" systemctl stop clusterd; done
 burn n1
 lab exec n1 sh -c "ip address add $new_address/24 dev \$(ip -o address show to 10.77.0.1 | cut -d ' ' -f 2)"
-refused 1 'libvirt answers at 10.77.0.2' typed n1 'cluster restore'
+refused 1 'libvirt responds at 10.77.0.2' typed n1 'cluster restore'
 burn n2
 burn n3
 rm -r "$lab_dir"/shared/{test1,late1}
 steps_catch_up
 
 note "after the fire"
-passphrase='not the right one' refused 7 'passphrase does not open' typed n1 'cluster restore'
+passphrase='not the right one' refused 7 'passphrase does not decrypt' typed n1 'cluster restore'
 head -c 1000 "$(archives | tail -n 1)" >"$folder/2100-01-01T000000-999999.cluster"
-refused 1 "is damaged.*newest good one" typed n1 'cluster restore'
+refused 1 "is damaged.*newest intact backup" typed n1 'cluster restore'
 rm "$folder/2100-01-01T000000-999999.cluster"
 equal "what the refusals have left" "" "$(lab exec n1 find /var/lib/clusterd /etc/clusterd -name '*.key' -o -name '*.db')"
 restore_until systemctl stop
 restore_until clusterd --restore
 restore_until systemctl enable
 older=$(archives | head -n 1)
-refused 1 "go on with .*/$(archives | tail -n 1 | xargs basename) --as n1" lab exec n1 clusterctl cluster restore \
+refused 1 "continue it with .*/$(archives | tail -n 1 | xargs basename) --as n1" lab exec n1 clusterctl cluster restore \
 	"/var/vault/${older#"$vault"/}" --link "$new_address" --secret-stdin <<<"passphrase=$passphrase"
 done_ typed n1 'cluster restore'
 equal "the keys" "$keys" "$(lab exec n1 sha256sum /etc/clusterd/secret.key /etc/pki/CA/cacert.pem)"
 equal "a setting" 5 "$(ctl settings get cluster_backup.keep)"
-has "the status" "2 VMs wait for their disks" "$(ctl status || true)"
-refused 1 'waits for its disks' ctl vm start web1
+has "the status" "2 VMs are waiting for their disks" "$(ctl status || true)"
+refused 1 'the disks of web1 have not been restored yet' ctl vm start web1
 
 token=$(typed n1 token 2>&1 | sed -n 's/.*--token //p')
 done_ typed n2 join
 done_ typed n1 'volume add new'
-refused 1 'the disks of web1 are there' ctl vm backup restore web1 --volume new
+refused 1 'the disks of web1 still exist' ctl vm backup restore web1 --volume new
 rm -r "$lab_dir/shared/web1"
 copy_point $(($(date +%s) + 1000))000
-refused 1 'another cluster runs it' ctl vm backup restore --all --volume new
+refused 1 'another cluster is running it' ctl vm backup restore --all --volume new
 copy_point "$(vm_of web1 'd["since_ms"]')"
 printf damage | dd of="$vault/${point}0/vdb.qcow2" bs=1 seek=70000 conv=notrunc status=none
 said=$(typed n1 'vm backup restore --all' 2>&1) && fail "a VM without a point is no failure"
 note "$said"
-has "what is restored" 'web1 +restored .* a newer point is damaged.test1 +no-point .*late1 +restored' "${said##*RESULT}"
+has "what is restored" 'web1 +restored .* a newer restore point is damaged.test1 +no-point .*late1 +restored' "${said##*RESULT}"
 equal "web1" "$identity" "$(identity_of web1)"
 equal "the uuid of late1" "$late_uuid" "$(vm_of late1 'd["uuid"]')"
 equal "its state before it is started" stopped "$(state web1)"

@@ -75,7 +75,7 @@ note "$(<"$scratch/first")" "$(<"$scratch/second")"
 has_moved far near "$boots"
 equal "its settings, of which the far site has cleared three" "(False, False, 'tell', 'high')" \
 	"$(vm_of $name 'd["no_ha"], d["backup"]["keep"] == "5", d["on_hang"], d["priority"]')"
-! grep "is not set" "$scratch/first" "$scratch/second" || fail "a setting was refused"
+! grep "was not set" "$scratch/first" "$scratch/second" || fail "a setting was refused"
 
 note "a VM that is off stays off"
 done_ ctl vm stop $name

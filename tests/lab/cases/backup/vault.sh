@@ -57,7 +57,7 @@ note "its disk is ruined, and backed up until the cluster has no good point"
 done_ ctl vm stop $name --force
 qemu-io -c 'write -P 1 0 9M' "$lab_dir/shared/$name/vdb.qcow2" >/dev/null
 done_ ctl vm set $name backup_keep=1
-refused 2 "its own rule" ctl replica add $name --to "$peer" --keep 1
+refused 2 "its own retention rule" ctl replica add $name --to "$peer" --keep 1
 back_up
 done_ ctl vm backup remove $name --all --yes
 back_up

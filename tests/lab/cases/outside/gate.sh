@@ -5,7 +5,7 @@
 . "$lab_home/lib/gate.sh"
 
 start_gates n1 n2
-refused 1 "does not run as root" lab exec n1 "$gate_dir/gate/clusterd-gate" --tls "$gate_dir"
+refused 1 "refusing to run as root" lab exec n1 "$gate_dir/gate/clusterd-gate" --tls "$gate_dir"
 guests+=(web1)
 lab guest web1 96 >"$lab_dir/shared/gate/web1.xml"
 lab exec n1 /usr/bin/python3 -B "$lab_home/lib/gate_protocol.py" || fail "a test of gate_protocol.py has failed"

@@ -36,8 +36,8 @@ equal "metrics of rules and dashboard that nobody tells" "clusterd_notifications
 		<(grep -oh '^[a-z_]*' "$scratch"/*.prom | sort -u) | xargs)"
 
 note "the file for node_exporter follows the daemon"
-refused 2 'needs' ctl metrics --every 15s
-refused 1 'no plain file' ctl metrics --output /run/lab
+refused 2 'requires --output' ctl metrics --every 15s
+refused 1 'not a regular file' ctl metrics --output /run/lab
 file=$lab_dir/nodes/n3/var/clusterd.prom
 # shellcheck disable=SC2016
 writer=$(lab exec n3 sh -c 'clusterctl metrics --output /var/clusterd.prom --every 1s >/dev/null 2>&1 3>&- & echo $!')

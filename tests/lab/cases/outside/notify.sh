@@ -30,7 +30,7 @@ for node in $(nodes); do
 done
 lab exec "$via" cp /bin/true /etc/clusterd/notify.d/sms
 done_ ctl notify add sms program name=sms
-refused 1 "$via has sent.*$third cannot send: .*sms is not installed" ctl notify test sms
+refused 1 "$via sent the test.*$third cannot send: .*sms is not installed" ctl notify test sms
 printf 'url=%s\ntoken=se"cret\n' "$url/hook" | done_ ctl notify add hook webhook --secret-stdin
 done_ ctl notify remove sms
 done_ ctl notify test hook
@@ -61,7 +61,7 @@ earlier=$(ids hook)
 note "the leader dies"
 lab kill "$leader"
 rm "$scratch"/{late.refuses,slow.hangs,beat}
-until_true "the failover is reported" grep 'died; 1 VM runs again.*notify-vm on n' "$scratch/hook"
+until_true "the failover is reported" grep 'died; 1 VM is running again.*notify-vm on n' "$scratch/hook"
 until_true "nothing waits" channels_are 'not any(c["waiting"] or c["problem"] for c in d)'
 got hook '"\n".join(r["body"]["title"] + "\n" + r["body"]["message"] for r in d)'
 equal "messages of the channel that refused" "$(ids hook)" "$(ids late)"

@@ -85,7 +85,7 @@ has "its name in a directory" /var/tmp/clusterd-report-2 "$(ctl report --output 
 note "bad arguments write nothing"
 refused 1 'File exists' ctl report --output /var/tmp/all.tar.gz
 refused 2 'must be a time' ctl report --since soon
-refused 2 'cover no time' ctl report --since 5m --until 10m
+refused 2 'time range of the report is empty' ctl report --since 5m --until 10m
 refused 3 'no incident 999' ctl report 999
 
 note "a reader gets the state, and no log"
@@ -93,7 +93,7 @@ caller=(setpriv --reuid 65534 --regid 65534 --clear-groups)
 report reader
 caller=()
 equal "the nodes with logs" "" "$(nodes_in reader)"
-has "what is missing" 'nodes/n2: [^;]*may not do that' "$(missing reader)"
+has "what is missing" 'nodes/n2: [^;]*permission denied for' "$(missing reader)"
 done_ test -s "$scratch/reader/state/vms.json"
 
 note "n1 is cut off: it has no quorum, and is down for the others"
@@ -107,7 +107,7 @@ via=n2
 until_true "n1 is lost" lost_or_off n1
 report incident "$(ctl incident show --json | field 'd["id"]')"
 equal "the nodes with logs" "n2 n3" "$(nodes_in incident)"
-has "what is missing" '^nodes/n1: it is down[^;]*;[^;]*$' "$(missing incident)"
+has "what is missing" '^nodes/n1: the node is down[^;]*;[^;]*$' "$(missing incident)"
 equal "older lines" 0 "$(grep -c 'half an hour ago' "$scratch/incident/nodes/n2/storage.log" || true)"
 
 note "there is no daemon"

@@ -110,7 +110,7 @@ shows_screen n1
 refused 7 "clusterd-operators" as reader vm screen $name </dev/null
 done_ as operator vm migrate $name n2
 has "the events" 'by operator.5002. via n1' "$(ctl events)"
-refused 1 "n2 gives no screen at TCP port 16525" as operator vm screen $name </dev/null
+refused 1 "cannot get the VM's screen from node n2 on TCP port 16525" as operator vm screen $name </dev/null
 serve_screens
 shows_screen n2
 exec {keys}> >(as operator vm console $name >"$scratch/console" 2>&1)
@@ -121,7 +121,7 @@ until_true "the sessions have ended with their clients" no_session
 note "QEMU's certificate, which a guest that breaks out could read, opens no screen"
 lab exec n1 sh -c 'cd /etc/pki && mount --bind qemu/client-cert.pem libvirt/clientcert.pem &&
 	mount --bind qemu/client-key.pem libvirt/private/clientkey.pem'
-refused 1 "n2 gives no screen" as operator vm screen $name </dev/null
+refused 1 "cannot get the VM's screen from node n2" as operator vm screen $name </dev/null
 lab exec n1 umount /etc/pki/libvirt/clientcert.pem /etc/pki/libvirt/private/clientkey.pem
 done_ as operator vm pause $name
 has "the events" 'pause requested by operator.5002.' "$(ctl events)"

@@ -66,15 +66,15 @@ equal "what the point keeps" "boot False" "$(kept)"
 note "the guest ends with a command that is killed"
 { verify mute --timeout 1h || true; } &
 until_true "the guest runs" lab exec "$via" sh -c 'virsh domstate _clusterd-verify | grep running'
-refused 1 'boots another backup' verify mute
-lab exec "$via" kill -KILL "$(lab exec "$via" pgrep -f '^[^ ]*clusterctl vm backup verify')"
+refused 1 'test-booting another backup' verify mute
+lab exec "$via" kill -KILL "$(lab exec "$via" pgrep -ax clusterctl | awk '/ vm backup verify / { print $1 }')"
 wait $!
 until_true "nothing is left" is_clean
 
 note "a guest that this node has no memory for is not tried"
 add_stopped large "s,>128</memory>,>4000000</memory>,"
 make_point large 1 frozen "$disk"
-refused 1 'of memory, and this node has' verify large
+refused 1 'of memory, but this node has only' verify large
 equal "the verification" None "$(field 'd.get("verified")' <"$point/backup.json")"
 
 note "a point that the cluster has made of a running guest passes"

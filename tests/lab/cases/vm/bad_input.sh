@@ -31,20 +31,20 @@ refused 1 'ha=no|nvram|NVRAM' add_file
 variant 's|<name>.*|<name>not a name;</name>|'
 refused 1 '.' add_file
 variant 's|<vcpu>.*|<vcpu>70000</vcpu>|'
-refused 1 'at most [0-9]* on any node' add_file
+refused 1 "at most [0-9]* per guest on this cluster's nodes" add_file
 variant ''
 refused 1 'high, medium or low' add_file --set priority=highest
 refused 2 'colour' add_file --set colour=red
-refused 1 'stop_timeout is a time like 90s or 5m' add_file --set stop_timeout=90x
+refused 1 'stop_timeout is a duration like 90s or 5m' add_file --set stop_timeout=90x
 refused 1 'stop timeout of bad-other can be at most' add_file --set stop_timeout=9999999s
-refused 1 'owners names n1 twice' add_file --set owners=n1,n2,n1
+refused 1 'owners lists n1 twice' add_file --set owners=n1,n2,n1
 refused 3 'n9' add_file --set owners=n9
 refused 1 'priority' ctl vm set $name priority=highest
 refused 2 'colour' ctl vm set $name colour=red
 refused 3 'n9' ctl vm set $name owners=n1,n9
 refused 1 'stop_timeout' ctl vm set $name stop_timeout=soon
 refused 1 'stop_timeout' ctl vm set $name stop_timeout=9999999s
-refused 1 'prefer names n1 twice' ctl vm set $name prefer=n1,n1
+refused 1 'prefer lists n1 twice' ctl vm set $name prefer=n1,n1
 refused 3 'no.such' ctl settings set no.such 1
 refused 3 "did you mean 'fence.budget'" ctl settings set fence.buget 1
 refused 1 'fence.budget' ctl settings set fence.budget many
@@ -54,7 +54,7 @@ refused 1 'placement' ctl node set n1 placement=perhaps
 refused 2 'password' ctl fence add bad fence_ipmilan --node n1 ip=1.2.3.4 password=x
 refused 2 "no parameter 'ipp'; did you mean 'ip'" ctl fence add bad fence_ipmilan --node n1 ipp=1.2.3.4
 refused 1 'fence agent' ctl fence add bad bash --node n1 ip=1.2.3.4
-refused 1 'not from its power' ctl fence add bad fence_scsi --node n1
+refused 1 'does not power it off' ctl fence add bad fence_scsi --node n1
 refused 2 '.' ctl vm sing $name
 refused 2 '.' ctl vm set $name
 for command in guest kill exec up; do

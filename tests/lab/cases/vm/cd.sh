@@ -39,7 +39,7 @@ note "insert, eject, edit; the boot order outlasts them"
 done_ ctl vm set $name boot=cdrom,vdb
 has "vm show" 'boot:? +hdc,vdb' "$(ctl vm show $name)"
 refused 1 "no 'network' to boot from" ctl vm set $name boot=network
-refused 1 'there is no .*three.iso' ctl vm cd insert $name shared:cd/three.iso
+refused 1 'three.iso does not exist' ctl vm cd insert $name shared:cd/three.iso
 refused 2 'is a CD image' ctl vm disk add $name shared:cd/two.iso
 done_ ctl vm cd eject $name
 equal "drive and definition" "- " "$(in_drive) $(defined)"
@@ -50,7 +50,8 @@ ln -sf "$scratch/local.iso" "$home/off.iso"
 ln -sf data.raw "$home/disk.iso"
 ln -sf nothing "$home/broken.iso"
 ln -sf one.iso "$home/latest.iso"
-for wrong in 'off.iso on no volume' 'disk.iso belongs to disk vdb' 'data.raw belongs to disk vdb' 'broken.iso leads to no file'; do
+for wrong in 'off.iso not on a volume' 'disk.iso belongs to disk vdb' 'data.raw belongs to disk vdb' \
+	'broken.iso is a broken symbolic link'; do
 	refused 1 "${wrong#* }" ctl vm cd insert $name "shared:cd/${wrong%% *}"
 	refused 1 "${wrong#* }" edit_to "${wrong%% *}"
 done
@@ -89,7 +90,7 @@ refused 1 'data.raw' ctl vm migrate $name --quick
 done_ ctl vm set $name drain=stop
 refused 1 'data.raw' ctl node drain "$node"
 done_ ctl node resume "$node"
-refused 1 'keeps running.*data.raw is missing' ctl cluster stop --guests save --yes
+refused 1 'was left running.*data.raw is missing' ctl cluster stop --guests save --yes
 done_ ctl cluster start
 mv -T "$home/data.away" "$home/data.raw"
 equal "its process" "$pid" "$(qemu_pids "$node" $name)"
@@ -110,7 +111,7 @@ done_ ctl vm discard-edit $name
 equal "memory, disks and pending" "64 3 False" \
 	"$(vm_of $name '"%d %d %s" % (d["essence"]["memory_mib"], len(d["essence"]["disks"]), d["pending_restart"])')"
 has "vm show" 'boot:? +hdc,vdb' "$(ctl vm show $name)"
-refused 1 'no edit waits' ctl vm discard-edit $name
+refused 1 'has no pending edit' ctl vm discard-edit $name
 
 note "a snapshot with memory while an edit waits, and the revert to it"
 done_ ctl vm set $name memory=96M

@@ -33,14 +33,14 @@ start_on $name n1
 one_boot=$(boot $name)
 
 note "memory down and up, and more than it may have"
-equal "what is said" "$name has 112 of 128 MiB of memory" "$(ctl vm set $name memory=112M 2>&1)"
+equal "what is said" "$name now has 112 of 128 MiB of memory" "$(ctl vm set $name memory=112M 2>&1)"
 equal "memory of the guest" 112 "$(live_mib)"
 has "vm show" 'memory  *112 MiB of 128 MiB' "$(ctl vm show $name)"
 done_ ctl vm set $name memory=128M
 equal "memory of the guest" 128 "$(live_mib)"
 done_ ctl vm set $name vcpus=2
 live_has "<vcpu placement='static'>2</vcpu>" || fail "it has not got its second vCPU: $(live | grep '<vcpu')"
-equal "what is said" "$name has 128 MiB of memory now and 160 MiB of memory from its next start on" \
+equal "what is said" "$name has 128 MiB of memory now, and will have 160 MiB of memory at its next start" \
 	"$(ctl vm set $name memory=160M 2>&1)"
 equal "pending" true "$(vm_of $name 'd["pending_restart"]')"
 refused 1 'no node has more than' ctl vm set $name memory=100T
@@ -50,9 +50,9 @@ done_ ctl vm disk add $name shared:disks/$name-b.qcow2 --size 16M
 [[ $(qemu-img info -U "$disks/$name-b.qcow2") == *qcow2* ]] || fail "the disk was not made"
 live_has "$name-b.qcow2" || fail "the guest has no second disk"
 has "the definition" "$name-b.qcow2" "$(recorded)"
-refused 1 'is there already' ctl vm disk add $name shared:disks/$name-b.qcow2 --size 16M
-refused 1 'size 20G makes it' ctl vm disk add $name shared:disks/none.raw
-refused 1 'it is its disk vda' ctl vm disk add $name shared:disks/$name.raw
+refused 1 'already exists' ctl vm disk add $name shared:disks/$name-b.qcow2 --size 16M
+refused 1 'to create it, .*--size 20G' ctl vm disk add $name shared:disks/none.raw
+refused 1 'already uses .* as its disk vda' ctl vm disk add $name shared:disks/$name.raw
 equal "the file of the disk" there "$([[ -e $disks/$name.raw ]] && echo there)"
 refused 3 'has no disk vdx' ctl vm disk remove $name vdx
 
@@ -88,9 +88,9 @@ done_ ctl vm disk grow $name vda 24M
 done_ ctl vm disk grow $name vdb +16M
 until_true "the guest sees the larger raw disk" guest_sees vda 24
 until_true "the guest sees the larger qcow2 disk" guest_sees vdb 32
-refused 1 'has 24 MiB, and cannot shrink' ctl vm disk grow $name vda 20M
+refused 1 'is already 24 MiB and cannot shrink' ctl vm disk grow $name vda 20M
 done_ lab exec n1 fallocate -l 24M "/clusterstorage/disks/$name.raw"
-refused 1 'and its volume has .* left' ctl vm disk grow $name vda 1000T
+refused 1 'but its volume has only .* free' ctl vm disk grow $name vda 1000T
 done_ ctl vm disk set $name vda rate=50M iops=500
 done_ ctl vm disk set $name vda iops=none
 equal "its limits" "52428800 0" "$(limit total_bytes_sec) $(limit total_iops_sec)"

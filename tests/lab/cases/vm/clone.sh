@@ -46,7 +46,7 @@ clone_fails() { # PATTERN
 
 note "a clone has the backup settings of its source, and the answer names those that it lacks"
 done_ ctl vm set gold backup_keep=3d,2m tags=base
-has "what vm clone says" 'stay with the source: tags=base$' "$(ctl vm clone gold copy --stopped 2>&1)"
+has "what vm clone says" 'are not copied from the source: tags=base$' "$(ctl vm clone gold copy --stopped 2>&1)"
 equal "what it keeps" 3d,2m "$(vm_of copy 'd["backup"]["keep"]')"
 done_ ctl vm remove copy --with-disks
 
@@ -56,17 +56,17 @@ done_ ctl vm add - --disk shared:1M --stopped <<-END
 	<os><type arch='x86_64' machine='pc'>hvm</type></os><devices/></domain>
 END
 said=$(ctl vm clone plain copy 2>&1)
-[[ $said != *"stay with the source"* ]] || fail "vm clone said: $said"
+[[ $said != *"are not copied from the source"* ]] || fail "vm clone said: $said"
 done_ ctl vm stop copy --force
 done_ ctl vm remove plain,copy --with-disks --yes
 
 note "the source starts and stops during the copy"
 begin_clone
 done_ ctl vm start gold
-refused 1 'must be managed and stopped' ctl vm clone gold other
-refused 1 'must be stopped to be a template' ctl vm set gold template=yes
+refused 1 'only if it is managed, stopped' ctl vm clone gold other
+refused 1 'must be stopped .* to become a template' ctl vm set gold template=yes
 done_ ctl vm stop gold --force
-clone_fails 'was started, changed or removed meanwhile'
+clone_fails 'was started, changed or removed during cloning'
 
 note "another program writes during the copy"
 begin_clone
@@ -85,20 +85,20 @@ equal "what the two have in common" "" "$({ identity gold && identity copy; } | 
 equal "its priority" low "$(vm_of copy 'd["priority"]')"
 
 note "a template, and a linked clone with a seed"
-refused 1 'is no template' ctl vm clone gold thin --linked
+refused 1 'is not a template' ctl vm clone gold thin --linked
 done_ ctl vm set gold template=yes
 has "vm list" '^gold +template' "$(ctl vm list state=template | tail -n 1)"
-refused 1 'is a template, and never starts' ctl vm start gold
+refused 1 'is a template and cannot be started' ctl vm start gold
 done_ ctl vm clone gold thin --linked --plan
 [[ ! -e $shared/thin ]] || fail "--plan has made files"
 done_ ctl vm clone gold thin --linked --stopped --cloud-init user=admin,ip=192.0.2.10/24
 equal "its chain" "['$there/gold/vda.raw']" "$(vm_of thin 'd["essence"]["disks"][0]["chain"]')"
 equal "the mode of the seed" 600 "$(stat -c %a "$shared/thin/cloud-init.iso")"
 has "its network" "$(identity thin | tail -n 1)" "$(in_seed thin network-config)"
-refused 1 'thin is built on' ctl vm set gold template=no
-refused 1 'thin is built on' ctl vm disk grow gold vda +1M
-refused 1 'thin uses' ctl vm remove gold --with-disks
-refused 1 'thin is built on' ctl vm disk add copy "$there/gold/vda.raw"
+refused 1 'thin is based on' ctl vm set gold template=no
+refused 1 'thin is based on' ctl vm disk grow gold vda +1M
+refused 1 'thin also uses' ctl vm remove gold --with-disks
+refused 1 'thin is based on' ctl vm disk add copy "$there/gold/vda.raw"
 image_io thin/vda.qcow2 'write -P 2 64k 64k'
 done_ ctl vm start thin
 done_ ctl vm stop thin --force

@@ -16,7 +16,7 @@ explained() { # WHAT COMMAND...
 note "the disk is not there on any of its nodes"
 for node in n2 n3; do lab exec $node mount -t tmpfs empty $disks; done
 # One line for both, without libvirt's words: those are in vm show.
-explained "n2, n3: $disk is not there on this node: mount its storage, or correct its path" ctl vm start $name
+explained "n2, n3: $disk does not exist on this node: mount its storage, or correct its path" ctl vm start $name
 has "the detail of vm show" "No such file or directory" "$(ctl vm show $name)"
 done_ ctl vm stop $name
 for node in n2 n3; do lab exec $node umount $disks; done
@@ -24,7 +24,7 @@ for node in n2 n3; do lab exec $node umount $disks; done
 note "a domain that is not the cluster's has it"
 lab guest $name-other | sed "s,$disks/.*\.raw,$disks/$name.raw," >"$scratch/other.xml"
 done_ lab exec n1 virsh create --paused /dev/stdin <"$scratch/other.xml"
-explained "n2, n3: $disk is in use by another process: that may be this very VM" \
+explained "n2, n3: $disk is in use by another process: this VM may be running elsewhere" \
 	ctl vm start $name
 done_ lab exec n1 virsh destroy $name-other
 done_ ctl vm stop $name
@@ -32,9 +32,9 @@ start_on $name n2
 
 note "it is not there where it is to go"
 lab exec n3 mount -t tmpfs empty $disks
-explained "$disk is not there on the destination: mount its storage, or correct its path ($said)" \
+explained "$disk does not exist on the destination: mount its storage, or correct its path ($said)" \
 	ctl vm migrate $name n3
-explained "n3: $disk is not there on this node: mount its storage, or correct its path ($said)" \
+explained "n3: $disk does not exist on this node: mount its storage, or correct its path ($said)" \
 	ctl vm migrate $name n3 --quick
 lab exec n3 umount $disks
 until_true "it runs on n2" runs_on $name n2

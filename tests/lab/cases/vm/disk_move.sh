@@ -29,10 +29,10 @@ done_ ctl vm add - --set prefer=n1 <<-END
 	<driver name='qemu' type='vmdk' cache='none'/><source file='/clusterstorage/foreign.vmdk'/>
 	<target dev='vda' bus='virtio'/></disk></devices></domain>
 END
-refused 1 "format vmdk" ctl vm migrate foreign --plan
-refused 1 "format vmdk" ctl vm migrate foreign n2 --quick
-refused 1 "foreign.*format vmdk" ctl node drain n1 --plan
-has "the plan" "foreign.*format vmdk" "$(ctl maintain start --run true --reboot no --plan 2>&1)"
+refused 1 "guest with a vmdk" ctl vm migrate foreign --plan
+refused 1 "guest with a vmdk" ctl vm migrate foreign n2 --quick
+refused 1 "foreign.*guest with a vmdk" ctl node drain n1 --plan
+has "the plan" "foreign.*guest with a vmdk" "$(ctl maintain start --run true --reboot no --plan 2>&1)"
 done_ ctl vm disk move foreign vda shared --format qcow2
 done_ ctl vm migrate foreign n2
 done_ ctl vm stop foreign --force
@@ -40,8 +40,8 @@ done_ ctl vm remove foreign --with-disks --yes
 
 add_stepping $name
 note "while it is off"
-has "the plan" "with the VM started but its processors stopped" "$(ctl vm disk move $name vda second --plan 2>&1)"
-has "the answer" "It is /var/second/$name/vda.*raw now" "$(ctl vm disk move $name vda second 2>&1)"
+has "the plan" "with the VM started but its vCPUs paused" "$(ctl vm disk move $name vda second --plan 2>&1)"
+has "the answer" "The disk is now at /var/second/$name/vda.*raw\." "$(ctl vm disk move $name vda second 2>&1)"
 equal "its state" stopped "$(state $name)"
 equal "boots of a VM that is off" 0 "$(step_boots)"
 equal "its files" "second:vda.N.raw vdb.qcow2" "$(files)"
@@ -51,7 +51,7 @@ done_ ctl vm disk move reserved vda second
 (($(du -k "$second"/reserved/vda.*.raw | cut -f 1) >= 8192)) || fail "a moved disk has lost its reserved space"
 done_ ctl vm remove reserved --with-disks --yes
 qemu-img snapshot -c inside "$lab_dir/shared/$name/vdb.qcow2"
-refused 1 "snapshots inside the image" ctl vm disk move $name vdb second
+refused 1 "the image has 1 internal snapshot" ctl vm disk move $name vdb second
 qemu-img snapshot -d inside "$lab_dir/shared/$name/vdb.qcow2"
 done_ ctl vm start $name
 steps_on
@@ -73,13 +73,13 @@ done_ ctl vm disk grow $name vda 200M
 kept="second:vdb.N.raw vda.N.raw"
 
 note "refusals"
-refused 1 "is on shared already" ctl vm disk move $name vda shared
+refused 1 "is already on shared" ctl vm disk move $name vda shared
 refused 3 "has no disk" ctl vm disk move $name vdz second
 refused 3 "there is no volume" ctl vm disk move $name vda third
 refused 1 "raw or qcow2" ctl vm disk move $name vda second --format vmdk
-refused 1 "rate is in bytes a second" ctl vm disk move $name vda second --rate fast
+refused 1 "rate must be .* bytes per second" ctl vm disk move $name vda second --rate fast
 done_ ctl vm snapshot add $name one
-refused 1 "has snapshots, which cannot move" ctl vm disk move $name vda second
+refused 1 "has snapshots, which cannot be moved" ctl vm disk move $name vda second
 done_ ctl vm snapshot remove $name one
 on_owner bash -c 'mkdir /var/small && mount -t tmpfs -o size=4m small /var/small'
 via=$(owner $name)
@@ -92,7 +92,7 @@ begin_slow_move second
 has_progress() { [[ $(ctl operation show "$(vm_of $name 'd["op"]')") =~ copied.*\ of\ .*MiB ]]; }
 until_true "its progress is known" has_progress
 has "the list" "disk vda is being moved" "$(ctl vm list)"
-has "why" "Its disk vda is being moved" "$(ctl why vm $name)"
+has "why" "Disk vda is being moved" "$(ctl why vm $name)"
 refused 1 "is being moved" ctl vm disk move $name vdb shared
 refused 1 "" ctl vm migrate $name --live
 refused 1 "$name" ctl volume remove second

@@ -25,7 +25,7 @@ steps_on
 
 note "the guest outruns the copy"
 write_vdb 8 24
-has "the plan" "is not deleted" "$(ctl vm disk move $name vdb second --plan 2>&1)"
+has "the plan" "will not be deleted" "$(ctl vm disk move $name vdb second --plan 2>&1)"
 done_ ctl vm disk move $name vdb second --rate 1M --no-wait
 until_true "it has moved" is_over_while_written
 has "its disk" "^/var/second/" "$(disk_of $name vdb)"
@@ -39,7 +39,7 @@ note "a guest that a full volume has stopped goes on when its disk has left that
 lab exec n2 bash -c 'mkdir /var/small && mount -t tmpfs -o size=40m small /var/small'
 via=n2
 done_ ctl volume add small dir:/var/small --declared-shared --no-wait
-is_warned_of() { [[ $(ctl vm disk move $name vda small --plan 2>&1) == *"cannot run on n1, n3 afterwards"* ]]; }
+is_warned_of() { [[ $(ctl vm disk move $name vda small --plan 2>&1) == *"no longer be able to run on n1, n3, where"* ]]; }
 until_true "the plan says that the other nodes lack it" is_warned_of
 until_true "it is on the small volume" ctl vm disk move $name vda small --format qcow2
 lab exec n2 bash -c 'head -c 64M /dev/zero >/var/small/filler' 2>/dev/null || true

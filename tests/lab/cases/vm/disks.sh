@@ -9,10 +9,10 @@ files_of() { (cd "$shared" && find "$1" -type f -printf '%f\n' 2>/dev/null | sor
 runs_elsewhere() { runs_on $name n2 || runs_on $name n3; }
 
 note "what cannot be made leaves nothing"
-refused 1 "not '20': it has no unit" ctl vm add $name --disk shared:20
-refused 3 "there is no volume 'data1'; there is shared" ctl vm add $name --disk data1:20G
-refused 1 'the volume shared has .* left, and .* is wanted' ctl vm add $name --disk shared:1M --disk shared:900T
-refused 1 "the name 'a/b' is not good" ctl vm add a/b --disk shared:1M --memory 64M
+refused 1 "not '20': the unit is missing" ctl vm add $name --disk shared:20
+refused 3 "there is no volume 'data1'; available volumes: shared" ctl vm add $name --disk data1:20G
+refused 1 'volume shared has .* free, but .* is needed' ctl vm add $name --disk shared:1M --disk shared:900T
+refused 1 "'a/b' is not a valid VM name" ctl vm add a/b --disk shared:1M --memory 64M
 refused 1 "no node has a bridge 'br7'" ctl vm add $name --disk shared:1M --nic bridge=br7
 refused 1 'vCPUs' ctl vm add $name --disk shared:1M --cpus 4000
 equal "what is there of it" "" "$(files_of $name)"

@@ -17,7 +17,7 @@ lab service n3 stop libvirtd
 until_true "n3 says that its libvirt is away" n3_is_mute
 done_ ctl vm add - --no-wait <"$scratch/$name.xml"
 until_true "it waits for n3" detail_is $name vm.waits-for-check node=n3 more=
-refused 1 'waits until n3 has checked .* libvirt does not work' ctl vm start $name
+refused 1 'is waiting for n3 to check .* libvirt is not working' ctl vm start $name
 always 40 "it is started nowhere" nowhere_else
 equal "its state" unknown "$(state $name)"
 

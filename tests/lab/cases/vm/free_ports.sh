@@ -14,9 +14,9 @@ done_ ctl vm add - <<-END
 END
 done_ ctl vm disk add $name shared:1M
 said=$(ctl vm disk add $name shared:1M 2>&1) && fail "a second disk has found a port"
-has "the failure" "no free slot" "$said"
-has "its advice" "type clusterctl vm disk add $name " "$said"
-read -ra advice <<<"${said##*type clusterctl }"
+has "the failure" "no free PCI slot" "$said"
+has "its advice" "run clusterctl vm disk add $name " "$said"
+read -ra advice <<<"${said##*run clusterctl }"
 
 echo "sed -i \"s|</devices>|$port&|\" \"\$1\"" >"$lab_dir/shared/add-port"
 done_ lab exec "$via" env VISUAL="sh /clusterstorage/add-port" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name

@@ -41,7 +41,7 @@ kill_daemon n1
 until_true "the thaw is on record" freeze_is thaw-owed
 until_true "no operation is in progress" nothing_under_way
 equal "whether it was frozen" false "$(newest frozen)"
-has "the status" "VM $name waits for a thaw: .*not confirmed" "$(problems)"
+has "the status" "VM $name is waiting to be thawed: .*not confirmed" "$(problems)"
 done_ ctl vm migrate $name n2
 done_ freeze_is thaw-owed
 in_guest 'busybox rm /hold'
@@ -52,7 +52,7 @@ equal "changes from outside" "" "$(vm_of $name 'd["changed_outside"]')"
 
 note "the freeze of another tool is left alone, and does not count"
 done_ on_owner virsh domfsfreeze $name
-has "the answer" "another tool has frozen it" "$(ctl vm snapshot add $name beside 2>&1)"
+has "the answer" "another tool has frozen the guest's file systems" "$(ctl vm snapshot add $name beside 2>&1)"
 has "the thaw" "Thawed 1" "$(on_owner virsh domfsthaw $name)"
 
 note "the clock"
@@ -75,6 +75,6 @@ equal "its boot" "$one_boot" "$(boot $name)"
 note "a freeze that has lapsed, as that of Windows does"
 in_guest ': >/lapse; busybox killall qemu-ga; until [ -e /lapsing ]; do sleep 0.2; done'
 until_true "the other guest agent answers" on_owner virsh qemu-agent-command $name '{"execute":"guest-ping"}'
-has "the answer" "may not have held" "$(ctl vm snapshot add $name lapsed 2>&1)"
+has "the answer" "may not have stayed frozen" "$(ctl vm snapshot add $name lapsed 2>&1)"
 equal "whether it was frozen" false "$(newest frozen)"
 done_ freeze_is thawed

@@ -67,8 +67,8 @@ note "a third time: no rung is left"
 one_boot=$(boot $name)
 signal_agent $name STOP
 until_true "it is told" has_hung 3
-has "vm show" 'no rung left' "$(ctl vm show $name)"
-has "why" 'no rung left' "$(ctl why vm $name)"
+has "vm show" 'no steps left' "$(ctl vm show $name)"
+has "why" 'no steps left' "$(ctl why vm $name)"
 ctl vm show $name
 always 30 "it stays as it is" ticks_of_boot $name "$one_boot"
 signal_agent $name CONT

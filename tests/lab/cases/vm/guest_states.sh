@@ -82,7 +82,7 @@ fall_asleep
 done_ ctl cluster stop --yes --timeout 2m
 boots_by cluster start
 set_for_now migration.bandwidth_mib_s 1
-fails_by 'echo mem >/sys/power/state' "put itself to sleep during the migration"
+fails_by 'echo mem >/sys/power/state' "went to sleep during the migration"
 until_true "it sleeps" reason_is asleep
 boots_by vm reset $name
 

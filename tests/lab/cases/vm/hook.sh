@@ -33,7 +33,7 @@ own_guest_starts
 
 note "it is dead"
 lab service n2 stop clusterd
-no_copy_starts 'clusterd on this node does not answer .*systemctl restart clusterd'
+no_copy_starts 'clusterd on this node is not responding .*systemctl restart clusterd'
 own_guest_starts
 lab service n2 start clusterd
 until_true "all are up" all_up
@@ -41,7 +41,7 @@ until_true "all are up" all_up
 note "it hangs"
 hung=$(clusterd_pid n2)
 lab exec n2 kill -STOP "$hung"
-no_copy_starts 'clusterd on this node does not answer'
+no_copy_starts 'clusterd on this node is not responding'
 own_guest_starts
 lab exec n2 kill -CONT "$hung"
 until_true "all are up" all_up
@@ -52,7 +52,7 @@ for how in kill restart; do
 	lab service n2 $how clusterd &
 	restart=$!
 	until another_daemon n2 "$old"; do
-		no_copy_starts "$on_n1|does not answer|is not in step|does not know"
+		no_copy_starts "$on_n1|is not responding|is not in sync|does not know"
 		done_ lab exec n2 virsh create /dev/stdin <"$scratch/own.xml"
 		done_ lab exec n2 virsh destroy $name-own
 	done
@@ -131,7 +131,7 @@ hung=$(lab exec n1 cat /run/lab/libvirtd.pid)
 lab exec n1 kill -STOP "$hung"
 is_called_off() { last_move | tee /dev/stderr | grep '^failed:' >/dev/null; }
 until_true "the move is called off" is_called_off
-has "why it was called off" '^failed: libvirtd does not answer' "$(last_move)"
+has "why it was called off" '^failed: libvirtd is not responding' "$(last_move)"
 until_true "it is gone from n2" no_qemu n2 $name
 ticks_on $name
 lab exec n1 kill -CONT "$hung"

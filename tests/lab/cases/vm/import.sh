@@ -21,7 +21,7 @@ until_true "it ticks" ticked $name 0 3
 one_boot=$(boot $name)
 pid=$(qemu_pids n2 $name)
 has "what n2 has by itself" "$name +running .* yes" "$(ctl vm import --from n2)"
-refused 2 'goes on running: leave out --stopped' ctl vm import --from n2 $name --stopped
+refused 2 'leaves it running: omit --stopped' ctl vm import --from n2 $name --stopped
 refused 3 "no domain 'other'" ctl vm import --from n2 other
 equal "what is started at boot after a refusal" "$name" "$(lab exec n2 virsh list --autostart --name | grep .)"
 done_ ctl vm import --from n2 $name
@@ -49,7 +49,7 @@ lab guest $name-xml | sed "s|/clusterstorage/disks/$name-xml.raw|$images/x.vmdk|
 	>"$scratch/other.xml"
 done_ lab exec n1 mkdir -p $images
 done_ lab exec n1 qemu-img create -q -f vmdk $images/x.vmdk 16M
-refused 1 "no volume of the cluster lies vda \($images/x.vmdk\)" ctl vm import - <"$scratch/other.xml"
+refused 1 "not on a cluster volume: vda \($images/x.vmdk\)" ctl vm import - <"$scratch/other.xml"
 done_ ctl settings set vm.disk_format qcow2
 done_ ctl vm import - --copy-disks shared <"$scratch/other.xml"
 done_ ctl settings set vm.disk_format default

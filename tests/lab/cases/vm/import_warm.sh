@@ -13,7 +13,7 @@ until_true "it ticks" ticked $name 0 3
 one_boot=$(boot $name)
 
 note "the first pass"
-refused 1 'still runs on this machine' warm --finish
+refused 1 'is still running on this machine' warm --finish
 done_ ctl settings set vm.disk_format qcow2
 pass
 done_ ctl settings set vm.disk_format default
@@ -38,7 +38,7 @@ equal "its files at the old home" "$files" "$(old sha256sum "$images/a.qcow2" "$
 equal "what is left of the passes" "" "$(ls "$shared/.clusterd/warm")"
 
 note "only the cluster starts it, with the same network card"
-refused 1 'imported already' warm --finish --name again
+refused 1 'already imported' warm --finish --name again
 has "its card" "52:54:00:12:34:56.*slot=.0x09" "$(ctl vm dumpxml $name | tr -d '\n')"
 equal "its formats" "qcow2 qcow2" "$(vm_of $name '" ".join(k["format"] for k in d["essence"]["disks"])')"
 start_on $name n1

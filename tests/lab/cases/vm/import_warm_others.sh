@@ -51,12 +51,12 @@ done_ qemu-io -c 'write -P 1 0 4M' "$images/vm-100-disk-0.qcow2"
 done_ qemu-img create -q -f qcow2 "$images/vm-100-disk-1" 1G
 done_ truncate -s 1M "$images/vm-100-disk-1"
 pass
-refused 1 'still runs on old' warm --finish
+refused 1 'is still running on old' warm --finish
 done_ qemu-io -c 'write -P 2 1M 4k' "$images/vm-100-disk-0.qcow2"
 echo stopped >"$images/state"
 done_ ctl settings set vm.disk_format qcow2
 pass --finish --stopped
-has "the advice" 'begun as a raw image.*vm disk track' "$(cat "$scratch/said")"
+has "the advice" 'started as a raw image.*vm disk track' "$(cat "$scratch/said")"
 equal "what the last pass copied" "262144 0" "$(of_pass 0 copied_bytes) $(of_pass 1 copied_bytes)"
 same_disk qcow2 vm-100-disk-0.qcow2 pve/scsi0.raw
 same_disk raw vm-100-disk-1 pve/scsi1.raw
@@ -86,7 +86,7 @@ done_ qemu-io -c 'write -P 1 0 3M' "$images/web 1/web 1.vmdk"
 printf '%s\n' 'parentFileNameHint="web 1.vmdk"' 'RW 16384 SESPARSE "web 1-000001-sesparse.vmdk"' >"$images/web 1/web 1-000001.vmdk"
 printf '%s\n' "RW $((60 << 31)) VMFS \"web 1-flat.vmdk\"" >"$images/web 1/huge.vmdk"
 describe_disk huge.vmdk
-refused 1 'make room' warm
+refused 1 'free up space' warm
 describe_disk 'web 1-000001.vmdk'
 pass
 echo off >"$images/state"

@@ -136,7 +136,7 @@ touch "$scratch/go"
 wait $stalled && fail "the last pass ended well"
 has "the refusal" 'changed during the last pass .*b.raw' "$(cat "$scratch/slowly")"
 refused 3 'no VM' ctl vm show $name
-refused 1 'not because of this import' warm --finish --name again
+refused 1 'not by this import' warm --finish --name again
 pass --abandon
 equal "its definition there" "$before" "$(old_virsh dumpxml)"
 equal "what is left of the passes" "" "$(ls "$shared/.clusterd/warm")"

@@ -61,5 +61,5 @@ lab exec n2 bash -c 'for i in {1..70} office; do echo "link del many-$i"; done |
 note "huge pages that nobody has set aside"
 define pages "s|<vcpu>|<memoryBacking><hugepages><page size='1' unit='GiB'/></hugepages></memoryBacking>&|"
 done_ ctl vm add - --stopped <"$scratch/pages.xml"
-refused 1 'n1 has 0 MiB free in huge pages of 1 GiB of the 96 MiB it needs' ctl vm start pages
+refused 1 'n1 has 0 MiB free in huge pages of 1 GiB, but the VM needs 96 MiB' ctl vm start pages
 done_ ctl vm remove pages

@@ -23,13 +23,13 @@ done_ ctl vm set 'shop[12],stock' tags=+prod,-test
 equal "by a tag" "shop1 shop2 stock" "$(names tag=prod)"
 equal "by two conditions" "shop1 shop2" "$(names tag=prod,tag=web)"
 has "vm show" 'notes +asks for a password' "$(ctl vm show tag=db)"
-refused 3 'selects no VM' ctl vm stop tag=none
+refused 3 'matches no VM' ctl vm stop tag=none
 refused 1 'selects shop3, shop4' ctl vm remove tag=test </dev/null
 
 note "two in each room, although one has two nodes"
 done_ ctl vm start tag=web
 equal "where they run" "n1 n2 n3 n3" "$(owners tag=web)"
-has "what why says" 'against rule spread=shop/domain' "$(ctl why "$(names node=n1)")"
+has "what why says" 'would break rule spread=shop/domain' "$(ctl why "$(names node=n1)")"
 
 note "at most two in a room"
 done_ ctl vm set tag=web spread= apart=shop/domain:2

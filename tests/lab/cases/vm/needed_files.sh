@@ -40,11 +40,11 @@ done
 on_n1 qemu-img create -q -f qcow2 -F qcow2 -b $base $dir/over.img
 define over qcow2 "" --set prefer=n1
 until_true "over runs on n1" runs_on over n1
-own_is_known() { ctl why-not over n2 | grep "own storage of n1" >/dev/null; }
+own_is_known() { ctl why-not over n2 | grep "local storage of n1" >/dev/null; }
 until_true "n1 has reported it" own_is_known
-all_refuse over n2 "does not share its backing file $base"
+all_refuse over n2 "cannot access the VM's backing file $base"
 has "its protection" "backing file $base is not on a volume" "$(vm_of over 'd["protected"]["reason"]')"
-has "the headroom" "If n1 dies, 1 VM has no place" "$(ctl headroom || true)"
+has "the headroom" "If n1 fails, 1 VM has nowhere to restart" "$(ctl headroom || true)"
 has "the plan of patching" "VM over cannot leave n1.*$base" "$(ctl maintain start --run true --plan 2>&1)"
 
 note "on a volume, it holds the VM no longer"
@@ -119,7 +119,7 @@ define two raw "" --set together=pair
 define three raw "$port" --set prefer=n1,n2
 until_true "three runs on n2" runs_on three n2
 all_refuse one n2 'port(=| \()4555'
-refused 1 "cannot take one, which must stay together with it" ctl vm migrate two n2
+refused 1 "cannot take one, which must stay together with this VM" ctl vm migrate two n2
 has "the answer" "also moves two to n3" "$(ctl vm migrate one n3 2>&1)"
 until_true "two has followed" runs_on two n3
 for name in one two three; do

@@ -30,13 +30,13 @@ mac=$(card_on_br6 old)
 done_ ctl vm backup now old
 until_true "the backup is over" is_tidy old
 done_ ctl vm snapshot add old before --memory
-refused 1 'with clusterctl vm snapshot remove, which needs --forget' ctl vm disk remove old vda --yes
+refused 1 'with clusterctl vm snapshot remove; add --forget' ctl vm disk remove old vda --yes
 done_ ctl vm nic set old "$mac" bridge=br5
 remove_bridge br6
 
 note "the bridge is named before anything is lost, whether the VM runs or not"
 newest=$(top)
-refused 1 "no bridge 'br6'.*keeps running.*with --cold" "${revert[@]}" --stop
+refused 1 "no bridge 'br6'.*was left running.*with --cold" "${revert[@]}" --stop
 done_ ctl vm stop old --force
 refused 1 "no bridge 'br6'.*not reverted.*with --cold" "${revert[@]}" --plan
 refused 1 "no bridge 'br6'.*not reverted.*with --cold" "${revert[@]}"
@@ -44,7 +44,7 @@ equal "the VM after the refusals" "stopped $newest" "$(state old) $(top)"
 
 note "the advice leads to the snapshot's data"
 has "the plan" "Warning: no node could start old.*no bridge 'br6'" "$("${revert[@]}" --cold --plan 2>&1)"
-has "the answer" "Warning: no node could start old.*no bridge 'br6'.*is reverted" "$("${revert[@]}" --cold 2>&1)"
+has "the answer" "Warning: no node could start old.*no bridge 'br6'.*was reverted" "$("${revert[@]}" --cold 2>&1)"
 done_ ctl vm nic set old "$mac" bridge=br5
 done_ ctl vm start old
 done_ ctl vm stop old --force
@@ -55,9 +55,9 @@ note "the snapshot's definition is missing, or empty"
 add_bridge br6
 definition=$(here "$(vm_of old 'd["snapshots"][0]["definition"]')")
 mv "$definition" "$scratch/definition"
-refused 1 'definition .*xml, which is missing: put the file back' "${revert[@]}"
+refused 1 'definition .*xml, which is missing: restore that file' "${revert[@]}"
 touch "$definition"
-refused 1 'definition .*xml, which is damaged: put the file back' "${revert[@]}"
+refused 1 'definition .*xml, which is damaged: restore that file' "${revert[@]}"
 mv "$scratch/definition" "$definition"
 
 note "an image that the revert discards may be missing"
@@ -69,7 +69,7 @@ runs old || fail "old does not run after the revert"
 note "a revert whose start fails says that it has happened"
 memory=$(here "$(vm_of old 'd["snapshots"][0]["image"]')")
 truncate -s 100 "$memory"
-refused 1 'old is reverted all the same' "${revert[@]}" --stop
+refused 1 'old was nevertheless reverted' "${revert[@]}" --stop
 until_true "no node tries any more" is_state old failed
 
 note "a saved VM that waits for a node says so"
@@ -78,7 +78,7 @@ done_ ctl vm start old --no-wait
 until_true "it is saved" is_state old saved
 for command in "start old" "nic set old $mac bridge=br5" "set old managed=no"; do
 	# shellcheck disable=SC2086
-	refused 1 'old is saved and waits for a node that can restore it.*vm start --cold old' ctl vm $command
+	refused 1 'old is saved and is waiting for a node that can restore it.*vm start --cold old' ctl vm $command
 done
 done_ ctl vm start --cold old --no-wait
 done_ ctl vm nic set old "$mac" bridge=br5

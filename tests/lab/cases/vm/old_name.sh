@@ -48,7 +48,7 @@ equal "the disks that are left" shop/vda.qcow2 "$(disks)"
 
 note "the disks of a removed VM stay in the way"
 done_ ctl vm remove shop-old
-refused 1 "may hold the only disks" ctl vm clone mould shop --stopped
+refused 1 "may hold the only copy of a VM's disks" ctl vm clone mould shop --stopped
 
 note "a schedule for a VM that cannot be backed up"
 equal "warnings for qcow2" None "$(ctl vm set mould backup=02:00 --json | field 'str(d.get("warnings"))')"

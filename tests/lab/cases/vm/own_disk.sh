@@ -5,7 +5,7 @@
 # limit: 600
 may_fence n1
 images=/var/lib/libvirt/images
-lacks='has no [^ ]*own-[a-z]*.raw with the data of its last run'
+lacks="has no [^ ]*own-[a-z]*.raw with the data from the VM's last run"
 lacks_disk() { [[ $(node_of "$1" 'd["facts"]["lacks"]') == *"$2"* ]]; } # NODE NAME
 
 for node in n1 n2 n3; do
@@ -30,7 +30,7 @@ for name in own-path own-pool; do
 	refused 1 "n2 cannot take $name: it $lacks" ctl vm migrate $name n2 --quick
 	refused 1 "n2 cannot take $name: it $lacks" ctl vm migrate $name n2 --live
 done
-refused 1 'is not the file that own-path has written' ctl_on n2 vm disk grow own-path vda +1M
+refused 1 'was not the file that own-path wrote' ctl_on n2 vm disk grow own-path vda +1M
 done_ ctl vm disk grow own-path vda +1M
 refused 1 "own-p.* $lacks" ctl node drain n1 --deadline 5s
 done_ ctl node resume n1
@@ -43,16 +43,16 @@ for source in "file='/var/own-link.raw'" "file='$images/./own-path.raw'" "pool='
 	[[ $source != pool* ]] || type=volume
 	lab guest own-second | sed "s|<disk type='file'|<disk type='$type'|; s|<source file='[^']*'/>|<source $source/>|" \
 		>"$scratch/second.xml"
-	refused 1 "belongs to VM own-path.*two guests that write to one disk destroy it" ctl vm add "$scratch/second.xml" --stopped
+	refused 1 "belongs to VM own-path.*two guests writing to it would corrupt it" ctl vm add "$scratch/second.xml" --stopped
 done
-refused 1 "belongs to VM own-path.*two guests that write to one disk destroy it" \
+refused 1 "belongs to VM own-path.*two guests writing to it would corrupt it" \
 	ctl vm disk add own-pool /var/own-link.raw --next-start
 cat >"$scratch/editor" <<-END
 	#!/bin/sh
 	sed -i "s|own-pool.raw|own-path.raw|" "\$1"
 END
 chmod +x "$scratch/editor"
-refused 1 "belongs to VM own-path.*two guests that write to one disk destroy it" lab exec n1 env EDITOR="$scratch/editor" \
+refused 1 "belongs to VM own-path.*two guests writing to it would corrupt it" lab exec n1 env EDITOR="$scratch/editor" \
 	TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit own-pool
 
 note "a link on a volume leads to a file of the node"

@@ -12,9 +12,9 @@ chmod +x "$scratch/editor"
 edit() { lab exec n1 env EDITOR="$scratch/editor" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit "$@"; }
 live_kib() { lab exec "$(owner $name)" virsh dominfo $name | awk '/^Max memory:/ { print $3 }'; }
 
-has "what vm edit says" 'is changed from its next start on' "$(edit $name 2>&1)"
+has "what vm edit says" "to $name takes? effect at its next start" "$(edit $name 2>&1)"
 equal "pending" true "$(vm_of $name 'd["pending_restart"]')"
-has "vm show says so" 'waits for the next start' "$(ctl vm show $name)"
+has "vm show says so" 'takes effect at the next start' "$(ctl vm show $name)"
 equal "memory of the record" 128 "$(vm_of $name 'd["essence"]["memory_mib"]')"
 equal "memory of what runs" $((96 * 1024)) "$(live_kib)"
 equal "memory told as in force" 96 "$(vm_of $name 'd["in_force"]["memory_mib"]')"

@@ -25,7 +25,7 @@ second=$!
 status=0
 wait $first || status=$?
 equal "exit of the console that was taken over" 1 $status
-grep -q "was taken over by another console" "$scratch/first" || fail "not said: $(<"$scratch/first")"
+grep -q "was taken over by another session" "$scratch/first" || fail "not said: $(<"$scratch/first")"
 done_ ctl vm migrate $name n2
 until_true "the other one follows" grep -q "moved from n3 to n2" "$scratch/second"
 done_ ctl vm stop $name --force

@@ -20,7 +20,7 @@ writes_to() { disk | tee /dev/stderr | grep "/$1.qcow2$" >/dev/null; }
 # The agent's reason is no message, so the case waits for the state.
 expect_held() {
 	until_true "the VM has failed" is_state $name failed
-	has "why it is held" "is older than .*four.qcow2, which is built on it" "$(detail $name)"
+	has "why it is held" "has a newer overlay, .*four.qcow2, such as" "$(detail $name)"
 }
 runs_elsewhere() { [[ $(state $name) == running && $(owner $name) != "$1" ]]; }
 
@@ -47,7 +47,7 @@ qemu-img create -q -f qcow2 -u -b three.qcow2 -F qcow2 "$disks/four.qcow2" 16M
 touch -d 'next hour' "$disks/four.qcow2"
 lab exec "$(owner $name)" virsh destroy $name >/dev/null
 expect_held
-refused 1 "four.qcow2, which is built on it" ctl vm start $name
+refused 1 "has a newer overlay, .*four.qcow2, such as" ctl vm start $name
 equal "its state after a start" failed "$(state $name)"
 count=$(ticks $name)
 done_ ctl vm accept --changed $name
@@ -59,7 +59,7 @@ note "nor is such an older file added to a running guest"
 qemu-img create -q -f qcow2 "$disks/data.qcow2" 16M
 qemu-img create -q -f qcow2 -b data.qcow2 -F qcow2 "$disks/data.snap"
 touch -d 'next hour' "$disks/data.snap"
-refused 1 "data.snap, which is built on it" ctl vm disk add $name /clusterstorage/$name/data.qcow2
+refused 1 "has a newer overlay, .*data.snap, which" ctl vm disk add $name /clusterstorage/$name/data.qcow2
 equal "its disks" 1 "$(vm_of $name 'len(d["essence"]["disks"])')"
 
 note "libvirt moves none live that has a snapshot"
@@ -69,9 +69,9 @@ to=n2
 snapshot before-upgrade
 says_so() { ctl vm show $name --json | has_message d not_live vm.live-snapshot snapshot=before-upgrade; }
 limit_s=150 until_true "it is said before it is tried" says_so
-has "what why-not says" "not be moved live: .*'before-upgrade'" "$(ctl why-not $name $to)"
-has "the plan of a drain" "$name may not be moved live: .*'before-upgrade'" "$(ctl node drain "$here" --plan 2>&1)"
-has "validate" "$name.*perhaps not live: .*'before-upgrade'" "$(ctl validate cpu 2>&1)"
+has "what why-not says" "Live migration may not be possible: .*'before-upgrade'" "$(ctl why-not $name $to)"
+has "the plan of a drain" "live migration of $name may not be possible: .*'before-upgrade'" "$(ctl node drain "$here" --plan 2>&1)"
+has "validate" "$name.*live migration may not be possible: .*'before-upgrade'" "$(ctl validate cpu 2>&1)"
 for how in --plan --live; do
 	refused 1 "snapshot 'before-upgrade'.* --quick .*virsh snapshot-delete $name 'before-upgrade' --metadata" \
 		ctl vm migrate $name $to $how
@@ -89,7 +89,7 @@ runs_with() { vm_of $name 'd["live"]["disks"][0]["source"]' | tee /dev/stderr | 
 until_true "the cluster knows of it" runs_with five
 done_ ctl vm disk add $name shared:1M --next-start
 done_ ctl vm stop $name --force
-refused 1 "not those of its last run" ctl vm start $name
+refused 1 "backing files have changed since the VM last ran" ctl vm start $name
 done_ ctl vm accept --changed $name
 done_ ctl vm start $name
 done_ ctl vm stop $name --force

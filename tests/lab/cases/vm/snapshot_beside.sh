@@ -17,7 +17,7 @@ restart() {
 	done_ ctl vm start $name
 }
 is_merged() { [[ -z $(names) ]] && is_tidy $name; }
-has_stalled() { happened snapshot.stalled "vm $name" 'why~vdb has left the running guest'; }
+has_stalled() { happened snapshot.stalled "vm $name" 'why~vdb was detached from the running guest'; }
 
 add_vault
 /usr/bin/python3 -IS "$lab_home/lib/idle_guest.py" "$lab_dir" $name |
@@ -42,12 +42,12 @@ note "the guest ejects a disk that has a snapshot"
 done_ ctl vm snapshot add $name kept
 eject
 until_true "that is told" happened snapshot.disk-ejected "vm $name" target=vdb
-refused 1 "has left the running guest" ctl vm snapshot remove $name kept
+refused 1 "was detached from the running guest" ctl vm snapshot remove $name kept
 refused 1 "disk vdb of $name has 1 snapshot" ctl vm discard-edit $name
 done_ ctl vm backup now $name
 equal "the partial points" 1 "$(ctl vm backup list $name --json | field 'sum(p["partial"] for p in d)')"
 done_ ctl vm set $name 'backup=sun 03:00'
-has "the status" "new backups of $name lack its disk vdb, which has left" "$(ctl status || true)"
+has "the status" "new backups of $name omit its disk vdb, which was detached" "$(ctl status || true)"
 done_ ctl vm set $name backup=
 done_ ctl vm migrate $name --live
 equal "its snapshots" kept "$(names)"

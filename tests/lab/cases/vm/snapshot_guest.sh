@@ -26,7 +26,7 @@ note "another tool's backup"
 echo "<domainbackup mode='pull'><server transport='unix' socket='/tmp/nbd-$$'/><disks><disk name='vda' type='file'>
 	<scratch file='/clusterstorage/disks/scratch-$$'/></disk></disks></domainbackup>" >"$lab_dir/shared/backup.xml"
 done_ on_owner virsh backup-begin $name /clusterstorage/backup.xml
-refused 1 "another tool has a job on it" ctl vm snapshot add $name beside
+refused 1 "another tool has a job running on the VM" ctl vm snapshot add $name beside
 done_ on_owner virsh domjobabort $name
 rm "$lab_dir/shared/backup.xml"
 
@@ -40,7 +40,7 @@ merge_slowly() {
 	until_true "it has begun" has_begun
 }
 merge_slowly
-refused 1 "busy with a snapshot" ctl vm migrate $name
+refused 1 "a snapshot operation is running" ctl vm migrate $name
 done_ ctl vm cancel $name
 equal "whether it is stalled" true "$(newest stalled)"
 ! has_job || fail "the job goes on"

@@ -35,12 +35,12 @@ take two --memory
 take three
 equal "its snapshots" "new one two three" "$(names)"
 has "the list" "$name +two +[0-9-]+ [0-9:]+ +[0-9.]+ MiB +memory +ready" "$(ctl vm snapshot list)"
-refused 1 "has a snapshot one already" ctl vm snapshot add $name one
+refused 1 "already has a snapshot one" ctl vm snapshot add $name one
 refused 1 "disk vdb of $name has 4 snapshots" ctl vm disk remove $name vdb
 refused 1 "or add --stop" ctl vm snapshot revert $name one --yes
 refused 3 "has no snapshot" ctl vm snapshot revert $name none --stop --yes
 done_ ctl vm snapshot remove $name one --plan
-has "the plan" "switched off first, and run afterwards" "$(ctl vm snapshot revert $name one --stop --plan 2>&1)"
+has "the plan" "powered off first, and would run afterwards" "$(ctl vm snapshot revert $name one --stop --plan 2>&1)"
 definition=$(vm_of $name 'd["snapshots"][1]["definition"]')
 done_ lab exec n1 sed -i.kept 's/<uuid>.\{8\}/<uuid>00000000/' "$definition"
 refused 1 "" ctl vm snapshot revert $name one --stop --yes
@@ -181,7 +181,7 @@ merge_and_forget lost 'virsh suspend $vm
 until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=lost
 until_true "all are up" all_up
 steps_on
-refused 1 "libvirt has lost track" ctl vm snapshot remove $name lost
+refused 1 "libvirt has lost track of the image" ctl vm snapshot remove $name lost
 steps_on
 
 note "a top image whose mark cannot be read does not count as unmarked"
@@ -200,10 +200,10 @@ merge_and_forget forgotten 'virsh suspend $vm
 	sed "s/job=.active-commit./job=\"\"/; /<blockjob /,/<.blockjob>/d" $notes >$notes.old
 	virsh blockjob $vm vda --pivot'
 until_true "it is said to be unfinished" happened snapshot.stalled "vm $name" snapshot=forgotten
-has "the list" "libvirt has forgotten" "$(ctl vm snapshot list $name)"
+has "the list" "libvirt has lost track of the VM" "$(ctl vm snapshot list $name)"
 until_true "it is said to be forgotten" happened vm.forgotten "vm $name"
-has "status" "has forgotten the guest.*vm stop $name --force" "$(ctl status || true)"
-has "vm show" "has forgotten the guest.*vm stop $name --force" "$(ctl vm show $name)"
+has "status" "has lost track of the guest.*vm stop $name --force" "$(ctl status || true)"
+has "vm show" "has lost track of the guest.*vm stop $name --force" "$(ctl vm show $name)"
 is_finished_by_boot
 
 note "another tool merges one"

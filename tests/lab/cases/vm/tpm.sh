@@ -71,7 +71,7 @@ until_true "the secret is on the volume" is_copied
 lab service n1 start clusterd
 until_true "all are up" all_up
 until_true "one stand-in is left" lab exec n1 sh -c '[ "$(pgrep -cx clusterd-tpm)" = 1 ]'
-is_a_problem() { [[ $(ctl status || true) == *"the TPM of VM safe is not copied from n1"* ]]; }
+is_a_problem() { [[ $(ctl status || true) == *"the TPM state of VM safe cannot be copied from n1"* ]]; }
 is_no_problem() { ! is_a_problem; }
 obstacle=$(latest_copy).new
 mkdir "$obstacle"
@@ -141,7 +141,7 @@ mv "$copies" "$copies.away"
 done_ ctl vm set safe owners=n2
 done_ ctl vm start safe --no-wait
 is_refused() { detail safe | grep "$1"; }
-until_true "n2 refuses" is_refused 'no copy of its TPM'
+until_true "n2 refuses" is_refused 'no copy of the TPM state'
 done_ ctl vm stop safe --force
 mv "$copies.away" "$copies"
 head -c 500 "$(latest_copy)" >"$copies/99"
@@ -165,12 +165,12 @@ sed -e "s|version='2.0'|& persistent_state='yes'|" -e 's|safe|old|' -e '/<uuid>/
 truncate -s 16M "$lab_dir/shared/disks/old.raw"
 guests+=(old)
 done_ lab exec n2 virsh define /clusterstorage/old.xml
-refused 1 'whose state only n2 has' ctl vm import --from n2 old
+refused 1 'TPM state of old exists only on n2' ctl vm import --from n2 old
 done_ lab exec n2 virsh start old
 done_ ctl vm import --from n2 old
 done_ ctl vm stop old --force
 done_ ctl vm set old owners=n1
-refused 1 'no copy of its TPM' ctl vm start old
+refused 1 'no copy of the TPM state' ctl vm start old
 for node in n2 n1; do
 	done_ ctl vm set old owners=$node
 	done_ ctl vm start old

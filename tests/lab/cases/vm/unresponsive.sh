@@ -13,7 +13,7 @@ lab exec n2 kill -STOP "$pid"
 until_true "it is noticed" is_unresponsive
 has "the status" "VM $name .*QEMU does not respond.*vm stop $name --force" "$(ctl status || true)"
 for command in migrate resume reset; do
-	refused 1 "does not respond.*vm stop $name --force" ctl vm $command $name
+	refused 1 "is not responding.*vm stop $name --force" ctl vm $command $name
 done
 lab exec n2 kill -CONT "$pid"
 until_true "it runs again" runs_on $name n2
@@ -28,7 +28,7 @@ while os.WIFSTOPPED(os.waitpid(pid, ALL_THREADS)[1]):
     pass' "$pid" 3>&- &
 holder=$!
 until_true "it hangs" lab exec n2 grep -q 'tracing stop' "/proc/$pid/status"
-refused 1 "$name.*does not respond" ctl node drain n2
+refused 1 "$name.*is not responding" ctl node drain n2
 differ "the other VM's node" n2 "$(owner $other)"
 until_true "it is noticed" is_unresponsive
 done_ ctl vm stop $name --force
