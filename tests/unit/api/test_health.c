@@ -193,7 +193,8 @@ static void check(const struct judge_case *c)
 static void test_cases(void)
 {
 	static const struct judge_case cases[] = {
-		{ "well", WELL, NULL, NULL, NULL, STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		{ "well", WELL, NULL, NULL, NULL, STATUS_WELL,
+		  "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "no quorum", NO_QUORUM, "{\"quorum\": {\"have\": false, \"present\": 1}}", NULL,
 		  NULL,
 		  STATUS_CRITICAL, "CRITICAL: no quorum: 1 of 3 voters present, 2 needed" },
@@ -220,25 +221,26 @@ static void test_cases(void)
 		  "{\"cluster\": {\"forced\": {\"node\": \"n1\", \"time_ms\": 0, \"who\": "
 		  "\"root\", \"restore\": true, \"last\": 7, \"unheard\": [\"n2\", \"n3\"]}}}",
 		  NULL, NULL, STATUS_WARNING,
-		  "WARNING: forced anew on n1 at - by root, from a backup, from entry 7 on: what "
-		  "others did since is not known; not heard of so far: n2, n3 (bring them back "
-		  "without their old cluster.db, or clusterctl node remove)" },
+		  "WARNING: a new cluster was forced on n1 at - by root, from a backup, at log "
+		  "entry 7: later changes on other nodes are unknown; nodes still missing: n2, n3 "
+		  "(bring them back without their old cluster.db, or run clusterctl node remove)" },
 		{ "own backup", OWN_BACKUP, "{\"cluster_backup\": {\"warning\": \"it is late\"}}",
 		  NULL, NULL, STATUS_WARNING, "WARNING: it is late" },
 		{ "waits for disks", WAITS, NULL, NULL,
 		  "{\"unmanaged\": true, \"detail_message\": \"cluster-backup.vm-waits\"}",
 		  STATUS_WARNING,
-		  "WARNING: VM web1 waits for its disks: clusterctl vm backup restore --all" },
+		  "WARNING: VM web1 is waiting for its disks to be restored: run clusterctl vm "
+		  "backup restore --all" },
 		{ "disarmed", DISARMED,
 		  "{\"cluster\": {\"disarm\": {\"who\": \"root\", \"reason\": \"a switch\", "
 		  "\"left_ms\": 90400}}}", NULL, NULL, STATUS_WARNING,
-		  "WARNING: disarmed by root, for a switch: nobody is fenced for 1 min 30 s more "
-		  "(clusterctl arm)" },
+		  "WARNING: disarmed by root, for a switch: no node will be fenced for another 1 "
+		  "min 30 s (to resume fencing, run clusterctl arm)" },
 		{ "corosync.conf", RING,
 		  "{\"cluster\": {\"ring\": {\"version\": 9, \"in_force\": 7, \"why\": "
 		  "\"n2 is away\"}}}",
 		  NULL, NULL, STATUS_WARNING,
-		  "WARNING: not all nodes work with the last corosync.conf: n2 is away" },
+		  "WARNING: not all nodes use the latest corosync.conf: n2 is away" },
 		{ "two nodes", WEAK, "{\"quorum\": {\"weak\": \"neither goes on\"}}", NULL, NULL,
 		  STATUS_WARNING, "WARNING: neither goes on" },
 		{ "no room", ROOM, "{\"room\": \"if n1 died, a would have no place\"}", NULL, NULL,
@@ -254,26 +256,26 @@ static void test_cases(void)
 		  "{\"missing_on\": [\"n1\"], \"members\": [{\"node_name\": \"n1\", "
 		  "\"reason\": \"1 of 2 paths work\"}]}" },
 		{ "not there", LACKS_VOLUME, NULL, NULL, NULL, STATUS_WARNING,
-		  "WARNING: volume data1 is not there on n2", "{\"missing_on\": [\"n2\"]}" },
+		  "WARNING: volume data1 is missing on n2", "{\"missing_on\": [\"n2\"]}" },
 		{ "no volume where no node is", NODE, NULL, "{\"state\": \"lost\"}", NULL,
 		  STATUS_WARNING, "WARNING: node n1 is lost",
 		  "{\"members\": [{\"node_name\": \"n1\", \"reason\": \"not here\"}]}" },
 		{ "a volume that is wanted offline", WELL, NULL, NULL, NULL, STATUS_WELL,
-		  "OK: 2 nodes up, 1 VM as wanted",
+		  "OK: 2 nodes up, 1 VM in the wanted state",
 		  "{\"state\": \"offline\", \"missing_on\": [\"n1\", \"n2\"]}" },
 		{ "full", FULL, NULL, NULL, NULL, STATUS_WARNING,
-		  "WARNING: volume data1 is 95 % full or more", "{\"full_percent\": 95}" },
+		  "WARNING: volume data1 is at least 95 % full", "{\"full_percent\": 95}" },
 		{ "some room", WELL, NULL, NULL, NULL, STATUS_WELL,
-		  "OK: 2 nodes up, 1 VM as wanted", "{\"full_percent\": 80}" },
+		  "OK: 2 nodes up, 1 VM in the wanted state", "{\"full_percent\": 80}" },
 		{ "no way to a volume", NO_VOLUME, NULL, NULL, NULL, STATUS_CRITICAL,
-		  "CRITICAL: volume data1 is reached by no node that is up: no path",
+		  "CRITICAL: volume data1 is not reachable from any node that is up: no path",
 		  "{\"state\": \"failed\", \"reason\": \"no path\"}" },
 		{ "copies differ", DISPUTED,
 		  "{\"standing\": {\"open\": true, \"disputed\": \"they differ\"}}",
 		  NULL, NULL, STATUS_CRITICAL, "CRITICAL: they differ" },
 		{ "no cluster", NO_QUORUM, "{\"cluster\": null}", NULL, NULL, STATUS_CRITICAL,
-		  "CRITICAL: this node has not learnt of a cluster yet: start clusterd on the "
-		  "nodes that are of one, or begin one with clusterd --init" },
+		  "CRITICAL: this node has not found a cluster yet: start clusterd on the nodes of "
+		  "an existing cluster, or create one with clusterd --init" },
 		{ "node lost", NODE, NULL, "{\"state\": \"lost\", \"why\": \"left the ring\"}",
 		  NULL,
 		  STATUS_WARNING, "WARNING: node n1 is lost: left the ring" },
@@ -288,8 +290,8 @@ static void test_cases(void)
 		  STATUS_WARNING, "WARNING: node n1 is in quarantine, and drained" },
 		{ "ends its VMs no more", UNSTEADY, NULL, "{\"self_fences\": 2}", NULL,
 		  STATUS_WARNING,
-		  "WARNING: node n1 has ended its VMs itself again and again, and does so no "
-		  "more (clusterctl node resume)" },
+		  "WARNING: node n1 has repeatedly killed its own VMs, so its self-fencing is "
+		  "suspended (run clusterctl node resume)" },
 		{ "a device without a VM", UNPROVABLE, NULL,
 		  "{\"unprovable\": \"no proof for n1\"}", NULL,
 		  STATUS_WARNING, "WARNING: no proof for n1" },
@@ -303,20 +305,21 @@ static void test_cases(void)
 		  STATUS_WARNING, "WARNING: node n1 is not seen by this node now" },
 		{ "witness", WELL, NULL, "{\"witness\": true, \"facts\": {\"agent_ok\": false}}",
 		  NULL,
-		  STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "failed", DOWN, NULL, NULL, "{\"state\": \"failed\", \"detail\": \"no disk\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is failed: no disk (given up; "
-		  "clusterctl vm start web1 to try again)" },
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is failed: no disk "
+		  "(gave up; run clusterctl vm start web1 to try again)" },
 		{ "unknown", UNKNOWN, NULL, NULL, "{\"state\": \"unknown\"}", STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is unknown" },
+		  "CRITICAL: VM web1 should be running, but its state is unknown" },
 		{ "without quorum", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"last_known\": \"running\", \"why\": \"last "
 		  "known: running on n1; no quorum\", \"protected\": {\"ok\": false}}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is unknown: last known: "
-		  "running on n1; no quorum" },
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running, but its state is unknown: "
+		  "last known: running on n1; no quorum" },
 		{ "is being looked for", PASSING, NULL, NULL,
 		  "{\"state\": \"unknown\", \"phase\": \"off\", \"op\": 7, \"why\": \"asked\"}",
-		  STATUS_WARNING, "WARNING: VM web1 should run and is unknown: asked" },
+		  STATUS_WARNING,
+		  "WARNING: VM web1 should be running, but its state is unknown: asked" },
 		{ "waits for a look", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"phase\": \"off\", \"op\": 7, \"detail\": "
 		  "\"waits until n2 (and 1 more) has looked whether it runs there already: it "
@@ -324,75 +327,77 @@ static void test_cases(void)
 		  "it; or vouch that it runs nowhere: "
 		  "clusterctl vm accept --not-running web1\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is unknown: waits until n2 (and 1 more) has "
-		  "looked whether it runs there already: it was off, and no fence device says that "
-		  "it still is, repair its device or start it; or vouch that it runs nowhere: "
-		  "clusterctl vm accept --not-running web1" },
+		  "CRITICAL: VM web1 should be running, but its state is unknown: waits until n2 "
+		  "(and 1 more) has looked whether it runs there already: it was off, and no fence "
+		  "device says that it still is, repair its device or start it; or vouch that it "
+		  "runs nowhere: clusterctl vm accept --not-running web1" },
 		{ "unknown, and why", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"detail\": \"old\", \"why\": \"n2 is lost\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is unknown: n2 is lost" },
+		  STATUS_CRITICAL,
+		  "CRITICAL: VM web1 should be running, but its state is unknown: n2 is lost" },
 		{ "a fault of a disk", DOWN, NULL, NULL,
 		  "{\"state\": \"stopped\", \"detail\": \"n1: disk vda (/a) is not there (no "
 		  "'/a' (uid:6): No such file)\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is stopped: n1: disk vda (/a) is not there" },
+		  "CRITICAL: VM web1 should be running but is stopped: n1: disk vda (/a) is not "
+		  "there" },
 		{ "suspended", DOWN, NULL, NULL,
 		  "{\"state\": \"paused\", \"seen_reason\": \"ioerror\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is paused: an I/O error of a "
-		  "disk" },
+		  STATUS_CRITICAL,
+		  "CRITICAL: VM web1 should be running but is paused: a disk had an I/O error" },
 		{ "suspended from outside", DOWN, NULL, NULL,
 		  "{\"state\": \"paused\", \"seen_reason\": \"user\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is paused: from outside, by "
-		  "virsh or another tool; clusterctl vm resume web1" },
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is paused: from "
+		  "outside the cluster, by virsh or another tool; run clusterctl vm resume web1" },
 		{ "suspended, nobody knows why", DOWN, NULL, NULL,
 		  "{\"state\": \"paused\", \"seen_reason\": \"unknown\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is paused: libvirt does not "
-				   "say why; clusterctl vm resume web1" },
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is paused: libvirt "
+		  "reports no reason; run clusterctl vm resume web1" },
 		{ "just asked for", PASSING, NULL, NULL, "{\"state\": \"stopped\", \"op\": 4}",
-		  STATUS_WARNING, "WARNING: VM web1 should run and is stopped" },
+		  STATUS_WARNING, "WARNING: VM web1 should be running but is stopped" },
 		{ "waits for its turn", PASSING, NULL, NULL,
 		  "{\"state\": \"stopped\", \"op\": 4, \"detail\": \"waits\","
 		  " \"detail_message\": \"vm.turn-of-nodes\"}",
-		  STATUS_WARNING, "WARNING: VM web1 should run and is stopped: waits" },
+		  STATUS_WARNING, "WARNING: VM web1 should be running but is stopped: waits" },
 		{ "waits for its turn after a failed start", RETRIED, NULL, NULL,
 		  "{\"state\": \"stopped\", \"op\": 4, \"tries\": 1, \"detail\": \"waits\","
 		  " \"detail_message\": \"vm.turn-of-nodes\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is stopped: waits" },
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is stopped: waits" },
 		{ "stopped", DOWN, NULL, NULL, "{\"state\": \"stopped\", \"op\": 0}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is stopped" },
+		  "CRITICAL: VM web1 should be running but is stopped" },
 		{ "tried again", RETRIED, NULL, NULL,
 		  "{\"state\": \"stopped\", \"op\": 0, \"detail\": \"no disk\","
 		  " \"retry\": {\"try\": 4, \"of\": 6, \"in_ms\": 59001}}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is stopped: tries again in 1 min (try 4 of 6): "
-		  "no disk" },
+		  "CRITICAL: VM web1 should be running but is stopped: retrying in 1 min (attempt "
+		  "4 of 6): no disk" },
 		{ "its last try has no node", RETRIED, NULL, NULL,
 		  "{\"state\": \"stopped\", \"op\": 4, \"tries\": 5, \"detail\": \"no node\","
 		  " \"detail_message\": \"place.none\","
 		  " \"retry\": {\"try\": 6, \"of\": 6, \"in_ms\": 0}}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is stopped: its next try waits for a node "
-		  "(clusterctl events says why it failed; clusterctl vm start web1 "
+		  "CRITICAL: VM web1 should be running but is stopped: the next attempt is waiting "
+		  "for a node (clusterctl events shows why the VM failed; clusterctl vm start web1 "
 		  "tries all nodes again): no node" },
 		/* Between two tries it is as much down as during them. */
 		{ "tried now", RETRIED, NULL, NULL, "{\"state\": \"starting\", \"tries\": 2}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should run and is starting" },
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is starting" },
 		{ "tried under the same operation", RETRIED, NULL, NULL,
 		  "{\"state\": \"stopped\", \"op\": 4, \"tries\": 1}", STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is stopped" },
+		  "CRITICAL: VM web1 should be running but is stopped" },
 		{ "waits for room", DOWN, NULL, NULL,
 		  "{\"state\": \"stopped\", \"op\": 4, \"detail\": \"no node has room\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should run and is stopped: no node has room" },
+		  "CRITICAL: VM web1 should be running but is stopped: no node has room" },
 		{ "saved on its way", PASSING, NULL, NULL, "{\"state\": \"saved\", \"op\": 4}",
-		  STATUS_WARNING, "WARNING: VM web1 should run and is saved" },
+		  STATUS_WARNING, "WARNING: VM web1 should be running but is saved" },
 		{ "restored after an earlier failure", WELL, NULL, NULL,
 		  "{\"state\": \"restoring\", \"op\": 4, \"tries\": 1}", STATUS_WELL,
-		  "OK: 2 nodes up, 1 VM as wanted" },
+		  "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "restored by the next node", PASSING, NULL, NULL,
 		  "{\"state\": \"restoring\", \"op\": 4, \"tries\": 1, \"detail\": \"n1: no\"}",
-		  STATUS_WARNING, "WARNING: VM web1 should run and is restoring: n1: no" },
+		  STATUS_WARNING, "WARNING: VM web1 should be running but is restoring: n1: no" },
 		{ "clusterd stopped", RUNS_ON, NULL,
 		  "{\"state\": \"left\", \"why\": \"stopped\"}",
 		  "{\"state\": \"unknown\", \"why\": \"n1 has left\"}", STATUS_WARNING,
@@ -404,44 +409,44 @@ static void test_cases(void)
 		  "{\"state\": \"unknown\"}", STATUS_CRITICAL,
 		  "CRITICAL: node n1 is lost (and 1 more)" },
 		{ "starting", PASSING, NULL, NULL, "{\"state\": \"starting\"}", STATUS_WARNING,
-		  "WARNING: VM web1 should run and is starting" },
+		  "WARNING: VM web1 should be running but is starting" },
 		{ "moving", WELL, NULL, NULL, "{\"state\": \"migrating\"}", STATUS_WELL,
-		  "OK: 2 nodes up, 1 VM as wanted" },
+		  "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "unprotected", UNPROTECTED, NULL, NULL,
 		  "{\"protected\": {\"ok\": false, \"reason\": \"no fence\"}}", STATUS_WARNING,
 		  "WARNING: VM web1 is not protected: no fence" },
 		{ "ha=no", UNMEANT, NULL, NULL,
 		  "{\"protected\": {\"ok\": false, \"applies\": false}}",
-		  STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "unprotected without quorum", NO_QUORUM,
 		  "{\"quorum\": {\"have\": false, \"present\": 1}}",
 		  NULL, "{\"current\": false, \"protected\": {\"ok\": false}}", STATUS_CRITICAL,
 		  "CRITICAL: no quorum: 1 of 3 voters present, 2 needed" },
 		{ "unmanaged", UNMANAGED, NULL, NULL,
 		  "{\"unmanaged\": true, \"state\": \"failed\"}",
-		  STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "off as wanted", WELL, NULL, NULL,
 		  "{\"wanted\": \"stopped\", \"state\": \"stopped\", \"protected\": {\"ok\": "
 		  "false}}",
-		  STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "on though off", NOT_OFF, NULL, NULL, "{\"wanted\": \"stopped\"}",
 		  STATUS_WARNING,
-		  "WARNING: VM web1 should be off and is running" },
+		  "WARNING: VM web1 should be off but is running" },
 		{ "paused as wanted", WELL, NULL, NULL,
 		  "{\"wanted\": \"paused\", \"state\": \"paused\"}",
-		  STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "parked for a backup", WELL, NULL, NULL,
 		  "{\"wanted\": \"paused\", \"state\": \"starting\", \"parked\": true}",
-		  STATUS_WELL, "OK: 2 nodes up, 1 VM as wanted" },
+		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "not preferred", PLACE, NULL, NULL, "{\"preferred_owners\": [2, 3]}",
 		  STATUS_WARNING,
-		  "WARNING: VM web1 runs on n1, which is none of the nodes it prefers" },
+		  "WARNING: VM web1 runs on n1, which is not one of its preferred nodes" },
 		{ "preferred", WELL, NULL, NULL, "{\"preferred_owners\": [2, 1]}", STATUS_WELL,
-		  "OK: 2 nodes up, 1 VM as wanted" },
+		  "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "not allowed", PLACE, NULL, NULL, "{\"possible_owners\": [2]}", STATUS_WARNING,
-		  "WARNING: VM web1 runs on n1, which is none of its owners" },
+		  "WARNING: VM web1 runs on n1, which is not one of its allowed owners" },
 		{ "hangs", HANGS, NULL, NULL, "{\"trouble\": {\"state\": \"hung\"}}",
-		  STATUS_WARNING, "WARNING: VM web1 has a guest that hangs" },
+		  STATUS_WARNING, "WARNING: VM web1 has a hung guest" },
 		{ "changed", CHANGED, NULL, NULL, "{\"changed_outside\": \"memory 1 -> 2\"}",
 		  STATUS_WARNING,
 		  "WARNING: VM web1 was changed outside of the cluster: memory 1 -> 2" },
@@ -497,7 +502,7 @@ static void test_causes(void)
 				       "protected", "ok", 0, "reason", "no device"));
 	health_judge(status, nodes, vms, NULL, &health);
 	CU_ASSERT_STRING_EQUAL(health.line,
-			       "CRITICAL: VM web8 should run and is failed: given up; "
+			       "CRITICAL: VM web8 should be running but is failed: gave up; run "
 			       "clusterctl vm start web8 to try again (and 1 more)");
 	CU_ASSERT_EQUAL(json_array_size(health.problems), 8);
 	CU_ASSERT_EQUAL_FATAL(json_array_size(health.causes), 2);
@@ -520,14 +525,14 @@ static void test_advice_for_many(void)
 		const char *state, *detail, *command, *text;
 	} cases[] = {
 		{ "unknown", "vouch for it", ": clusterctl vm accept --not-running ",
-		  "2 VMs should run and are unknown: vouch for it: clusterctl vm accept "
-		  "--not-running NAME (web1, web2)" },
+		  "2 VMs should be running, but their state is unknown: vouch for it: clusterctl "
+		  "vm accept --not-running NAME (web1, web2)" },
 		{ "failed", "no disk", NULL,
-		  "2 VMs should run and are failed: no disk (given up; clusterctl vm start NAME to "
-		  "try again) (web1, web2)" },
+		  "2 VMs should be running but are failed: no disk (gave up; run clusterctl vm "
+		  "start NAME to try again) (web1, web2)" },
 		{ "paused", "", NULL,
-		  "2 VMs should run and are paused: from outside, by virsh or another tool; "
-		  "clusterctl vm resume NAME (web1, web2)" },
+		  "2 VMs should be running but are paused: from outside the cluster, by virsh or "
+		  "another tool; run clusterctl vm resume NAME (web1, web2)" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

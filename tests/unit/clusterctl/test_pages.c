@@ -325,7 +325,7 @@ static void test_mistakes(void)
 		{ "clusterctl backup /root/$(date +%F - %T).backup", NULL },
 		{ "clusterctl disarm --for 30m --reason 'new switch'", NULL },
 		{ "clusterctl vm set web1 cpu=Skylake-Server", NULL },
-		{ "clusterctl vm migrate web1 n2  to the other one", "too much" },
+		{ "clusterctl vm migrate web1 n2  to the other one", "unexpected argument" },
 		{ "clusterctl vm move web1 n2", "unknown command" },
 		{ "clusterctl vm migrate", "NAME is missing" },
 		{ "clusterctl vm migrate web1 --cold", "unknown option" },

@@ -39,23 +39,24 @@ static void test_lists(void)
 		  .out = "NAME  STATE    NODE  WANTED   MEMORY  VCPUS  PRIORITY  PROTECTED  "
 			 "DETAIL\n"
 			 "web1  running  n1    running   2 GiB      2  high      yes        -\n"
-			 "db1   failed   -     running       -      0  -         no         "
-			 "evil ?[2J (given up; clusterctl vm start db1 to try again)\n" },
+			 "db1   failed   -     running       -      0  -         no         evil "
+			 "?[2J (gave up; run clusterctl vm start db1 to try again)\n" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("[" UNMANAGED "]") } } },
-		  .out = "not managed; known last: running on n3 since -",
+		  .out = "not managed; last known state: running on n3 since -",
 		  .not_out = "running  n3" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}", { OK(UNMANAGED) } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
-		  .out = "state                    not managed; known last: running on n3 since" },
+		  .out = "state                    not managed; last known state: running on n3 "
+			 "since" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("[" MISPLACED "]") } } },
-		  .out = "no         n3 is none of its owners\n" },
+		  .out = "no         n3 is not one of its allowed owners\n" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}", { OK(MISPLACED) } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
-		  .out = "misplaced                n3 is none of its owners\n" },
+		  .out = "misplaced                n3 is not one of its allowed owners\n" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("[]") } },
 			      { "{\"do\":\"status\"}", { OK(STATUS) } } },
@@ -64,14 +65,14 @@ static void test_lists(void)
 		  .script = { { "{\"do\":\"vms\"}", { OK("[]") } },
 			      { "{\"do\":\"status\"}",
 				{ OK("{\"standing\":{\"outside\":\"it was removed\"}}") } } },
-		  .err = "Nothing is known here: it was removed.\n",
+		  .err = "This node has no information: it was removed.\n",
 		  .not_err = "There are no VMs yet" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}",
 				{ OK("[{\"name\":\"a\",\"detail\":\"n1: no disk\","
 				     "\"retry\":{\"try\":3,\"of\":6,\"in_ms\":7200}}]") } } },
 		  .not_out = "yes",
-		  .out = "tries again in 8 s (try 3 of 6): n1: no disk\n" },
+		  .out = "retrying in 8 s (attempt 3 of 6): n1: no disk\n" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}",
 				{ OK("[{\"name\":\"a\",\"protected\":" NOT_MEANT "}]") } } },
@@ -82,7 +83,7 @@ static void test_lists(void)
 				{ OK("[" UNPROTECTED("no quorum") "," UNPROTECTED("no device") ","
 				     UNPROTECTED("no device") "]") } } },
 		  .out = "running",
-		  .err = "Not protected: no device; and for other reasons: clusterctl status\n" },
+		  .err = "Not protected: no device; for other reasons, see clusterctl status\n" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("[" UNPROTECTED("no device") "]") } } },
 		  .out = "running",
@@ -97,7 +98,7 @@ static void test_lists(void)
 				{ OK("{\"name\":\"a\",\"detail\":\"n1: no disk\","
 				     "\"retry\":{\"try\":2,\"of\":6,\"in_ms\":0}}") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
-		  .out = "retry                    try 2 of 6 is next\n" },
+		  .out = "retry                    attempt 2 of 6 is next\n" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}",
 				{ OK("{\"name\":\"a\",\"state\":\"paused\","
@@ -110,23 +111,23 @@ static void test_lists(void)
 				     "\"detail\":\"n1: no disk\"}") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
 		  .out = "detail                   n1: no disk\n"
-			 "retry                    given up after 6 failed tries; clusterctl vm "
+			 "retry                    gave up after 6 failed tries; run clusterctl vm "
 			 "start a to try again\n" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}",
 				{ OK("{\"name\":\"a\",\"state\":\"failed\",\"tries\":1,"
 				     "\"image\":\"/v/a.sav\"}") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
-		  .out = "given up after 1 failed try; clusterctl vm start a to try again, with "
-			 "--cold to do without its saved memory\n" },
+		  .out = "gave up after 1 failed try; run clusterctl vm start a to try again, with "
+			 "--cold to discard its saved memory\n" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}",
 				{ OK("{\"name\":\"a\",\"pending_restart\":true,"
 				     "\"pending\":\"memory 512 -> 1024 MiB\"}") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
-		  .out = "pending                  an edit (memory 512 -> 1024 MiB) waits for the "
-			 "next start; a reboot or a migration is none: clusterctl vm stop a, then "
-			 "clusterctl vm start a\n" },
+		  .out = "pending                  an edit (memory 512 -> 1024 MiB) takes effect "
+			 "at the next start, not at a reboot or migration: run clusterctl vm stop "
+			 "a, then clusterctl vm start a\n" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}", { OK("{\"name\":\"a\"," EDITED "}") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
@@ -135,14 +136,14 @@ static void test_lists(void)
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("[{\"name\":\"a\"," EDITED "}]") } } },
 		  .out = "a     -      -     -       512 MiB      2  -         no         an edit "
-			 "waits for the next start: memory 512 -> 1024 MiB; vcpus 2 -> 4\n" },
+			 "takes effect at the next start: memory 512 -> 1024 MiB; vcpus 2 -> 4\n" },
 		{ .line = "node show n2",
 		  .script = { { "{\"do\":\"node\"}",
 				{ OK("{\"id\":2,\"name\":\"n2\",\"facts\":{\"cpus\":4},"
 				     "\"facts_current\":false,"
 				     "\"facts_as_of_ms\":1500000000000}") } },
 			      { "{\"do\":\"fences\"}", { OK("[]") } } },
-		  .out = "last known  what follows is as of 2017-07-1" },
+		  .out = "last known  the details below are from 2017-07-1" },
 		{ .line = "node show n2",
 		  .script = { { "{\"do\":\"node\"}",
 				{ OK("{\"name\":\"n2\",\"migration_address\":\"10.9.0.2\"}") } },
@@ -173,7 +174,7 @@ static void test_lists(void)
 				     "\"state_text_message\":\"node.unseen\","
 				     "\"since_ms\":1400000000000,\"seen_ms\":0}") } },
 			      { "{\"do\":\"fences\"}", { OK("[]") } } },
-		  .out = "not seen since clusterd began on this node",
+		  .out = "not seen since clusterd started on this node",
 		  .not_out = "2014" },
 		{ .line = "vm show a",
 		  .script = { { "{\"do\":\"vm\"}",
@@ -196,7 +197,7 @@ static void test_lists(void)
 				{ OK("{\"name\":\"n2\",\"pages_1g_used_mib\":4096,"
 				     "\"facts\":{\"pages_1g_mib\":16384}}") } },
 			      { "{\"do\":\"fences\"}", { OK("[]") } } },
-		  .out = "huge pages  4 GiB used by VMs of 16 GiB in pages of 1 GiB\n",
+		  .out = "huge pages  VMs use 4 GiB of 16 GiB, page size 1 GiB\n",
 		  .not_out = "2 MiB" },
 		{ .line = "node show n2",
 		  .script = { { "{\"do\":\"node\"}",
@@ -216,9 +217,9 @@ static void test_lists(void)
 				     "\"self_fence\":{\"lease_ms\":9000,\"device\":\"iTCO\","
 				     "\"watchdog_ms\":5000}}") } },
 			      { "{\"do\":\"fences\"}", { OK("[]") } } },
-		  .out = "fence       none: its death can not be proven\n"
-			 "self-fence  armed: its VMs end 9 s after it was heard last; watchdog "
-			 "iTCO, 5 s; that did not reset the node" },
+		  .out = "fence       none: the node cannot be proven off if it fails\n"
+			 "self-fence  armed: its VMs are killed 9 s after the last contact; "
+			 "watchdog iTCO, 5 s; the watchdog did not reset the node" },
 		{ .line = "vm list --json",
 		  .script = { { "{\"do\":\"vms\"}", { MORE("[{\"a\":1}]"),
 		  OK("[{\"a\":2}]") } } },
@@ -260,7 +261,7 @@ static void test_lists(void)
 		  .out = "NAME  AGENT  NODES       TESTED                      RESULT    PARAMS\n"
 			 "a     -      n1          failed 1970-01-02 00:00:00  no route  -\n"
 			 "b     -      n2          never                       -         -\n"
-			 "c     -      n1=4, n2=5  not for all                 n2: on    -\n"
+			 "c     -      n1=4, n2=5  not for all nodes           n2: on    -\n"
 			 "d     -      n1, n2      failed 1970-01-02 00:00:00  n2: on    -\n"
 			 "e     -      n1, n2      1970-01-02 00:00:00         -         -\n" },
 		{ .line = "operation show 7",
@@ -386,11 +387,11 @@ static void test_errors(void)
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { "\"ok\":true}" } } },
 		  .exit = 4,
-		  .err = "does not speak as clusterd" },
+		  .err = "does not use the protocol of this version of clusterd" },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("{}") } } },
 		  .exit = 4,
-		  .err = "does not speak as clusterd" },
+		  .err = "does not use the protocol of this version of clusterd" },
 		{ .line = "vm list", /* a failure behind a page that was good */
 		  .script = { { "{\"do\":\"vms\"}",
 				{ MORE("[" VM1 "]"), NO("no-quorum", "resync") } } },
@@ -400,7 +401,7 @@ static void test_errors(void)
 		  .script = { { "{\"do\":\"nodes\"}", { OK(NODES) } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
 		  .exit = 3,
-		  .err = "there is no node 'n3'; clusterctl node list shows all\n",
+		  .err = "there is no node 'n3'; see clusterctl node list\n",
 		  .not_err = "mean" },
 	};
 
@@ -442,7 +443,7 @@ static void test_hints(void)
 				{ OK("[{\"node_name\":\"n2\",\"findings\":[{\"name\":\"bmc\","
 				     "\"value\":\"192.0.2.12\"}]}]") } } },
 		  .exit = 1,
-		  .err = "n2 says that this is its own BMC or machine" },
+		  .err = "n2 reports that this is its own BMC or machine" },
 		{ .line = "fence add bmc fence_x --node n9=4",
 		  .script = { { "{\"do\":\"fence-add\"}", { NO("no-such", "no node 'n9'") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
@@ -500,17 +501,19 @@ static void test_console(void)
 {
 	static const struct scene scenes[] = {
 		{ CONSOLE_OF("stopped", "stopped"),
-		  .err = "a is stopped, so it has no console: clusterctl vm start a\n" },
+		  .err = "a is stopped, so it has no console: run clusterctl vm start a\n" },
 		{ CONSOLE_OF("failed", "running"),
-		  .err = "a is failed, so it has no console: clusterctl vm start a\n" },
+		  .err = "a is failed, so it has no console: run clusterctl vm start a\n" },
 		{ CONSOLE_OF("stopped", "running"),
-		  .err = "a does not run yet, so it has no console; why: clusterctl vm show a\n" },
+		  .err = "a is not running yet, so it has no console; to see why, run clusterctl "
+			 "vm show a\n" },
 		{ CONSOLE_OF("stopping", "stopped"),
 		  .err = "a is being stopped, so it has no console any more (" },
 		{ CONSOLE_OF("starting", "running"),
-		  .err = "a is only starting, so it has no console yet: try again soon (" },
+		  .err = "a is still starting, so it has no console yet: try again shortly (" },
 		{ CONSOLE_OF("unknown", "running"),
-		  .err = "no console of a now: its state is unknown, on n2: n2 is daemon-down\n" },
+		  .err = "the console of a is not available: the VM's state is unknown, on n2: n2 "
+			 "is daemon-down\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -528,13 +531,17 @@ static void test_usage(void)
 		  .exit = 2,
 		  .err = "empty" },
 		{ .line = "fence add bmc fence_x", .exit = 2, .err = "--node NODE" },
-		{ .line = "volume add v srv/v", .exit = 2, .err = "say where it is: dir:/PATH" },
-		{ .line = "volume add v cifs://srv/share", .exit = 2, .err = "say where it is" },
-		{ .line = "volume add v GlusterFS:/vol", .exit = 2, .err = "say where it is" },
+		{ .line = "volume add v srv/v", .exit = 2,
+		  .err = "specify the volume's location: dir:/PATH" },
+		{ .line = "volume add v cifs://srv/share", .exit = 2,
+		  .err = "specify the volume's location" },
+		{ .line = "volume add v GlusterFS:/vol", .exit = 2,
+		  .err = "specify the volume's location" },
 		{ .line = "vm migrate web1 --live --quick",
 		  .exit = 2,
-		  .err = "exclude each other" },
-		{ .line = "vm stop web1 --timeout 5", .exit = 2, .err = "--timeout is a time" },
+		  .err = "cannot be used together" },
+		{ .line = "vm stop web1 --timeout 5", .exit = 2,
+		  .err = "--timeout must be a duration" },
 		{ .line = "vm add - --set priority=hihg",
 		  .input = "<a/>",
 		  .exit = 1,
@@ -552,13 +559,14 @@ static void test_usage(void)
 		{ .line = "vm add - --set stop_timeout=90x",
 		  .input = "<a/>",
 		  .exit = 1,
-		  .err = "stop_timeout is a time like 90s or 5m, at most 24h, not '90x'\n" },
+		  .err = "stop_timeout must be a duration like 90s or 5m, at most 24h, not "
+			 "'90x'\n" },
 		{ .line = "vm add /nonexistent/x.xml", .exit = 1, .err = "No such file" },
-		{ .line = "vm add -", .exit = 1, .err = "nothing in it" },
+		{ .line = "vm add -", .exit = 1, .err = "the file is empty" },
 		{ .line = "vm add -", .input = "\xff", .exit = 1, .err = "not UTF-8" },
 		{ .line = "vm show \xff", .exit = 2, .err = "not UTF-8" },
-		{ .line = "operation show x", .exit = 2, .err = "no operation" },
-		{ .line = "events --limit 0", .exit = 2, .err = "--limit is a number" },
+		{ .line = "operation show x", .exit = 2, .err = "not an operation number" },
+		{ .line = "events --limit 0", .exit = 2, .err = "--limit must be a number" },
 		{ .line = "status --wrong", .exit = 3, .err = "unknown option --wrong" },
 		{ .line = "--version", .out = "clusterctl " },
 		{ .line = "help vm stop", .out = "Usage: clusterctl vm stop" },
@@ -575,25 +583,28 @@ static void test_usage_in_json(void)
 		int exit;
 	} cases[] = {
 		{ "--json", "a command is missing", 2 },
-		{ "vm --json", "'vm' needs another word", 2 },
+		{ "vm --json", "'vm' needs a subcommand", 2 },
 		{ "vm strat a --json", "unknown command 'vm strat'; did you mean 'start'?", 2 },
 		{ "--json xyzzy", "unknown command 'xyzzy'", 2 },
 		{ "vm start --json", "vm start: NAME is missing", 2 },
 		{ "vm start a b --json",
-		  "vm start: 'b' is too much: separate several VMs with commas, and quote a *", 2 },
+		  "vm start: unexpected argument 'b': separate VMs with commas, and put a * in "
+		  "quotes", 2 },
 		{ "vm set a priorty=1 --json",
 		  "vm set: unknown key 'priorty'; did you mean 'priority'?", 2 },
 		{ "vm list --json --froce", "vm list: unknown option --froce", 2 },
-		{ "vm list --json=yes --json", "vm list: --json takes no value", 2 },
+		{ "vm list --json=yes --json", "vm list: --json does not accept a value", 2 },
 		{ "vm stop a --json --timeout", "vm stop: --timeout needs TIME", 2 },
-		{ "vm stop a --json --timeout 5", "--timeout is a time like 60s or 5m, not '5'",
+		{ "vm stop a --json --timeout 5",
+		  "--timeout must be a duration like 60s or 5m, not '5'",
 		  2 },
-		{ "vm migrate a --live --quick --json", "--live and --quick exclude each other",
+		{ "vm migrate a --live --quick --json",
+		  "--live and --quick cannot be used together",
 		  2 },
 		{ "help xyzzy --json", "unknown command 'xyzzy'", 2 },
 		{ "vm show \xff --json", "an argument is not UTF-8 text", 2 },
 		{ "vm show -\xc3\xa9 --json",
-		  "vm show: unknown option -?; options are written out, as in --json", 2 },
+		  "vm show: unknown option -?; use long options, such as --json", 2 },
 		{ "status --json --wrong", "status: unknown option --wrong", 3 },
 	};
 
@@ -622,7 +633,7 @@ static void test_no_daemon(void)
 	outcome = fake_daemon_run("vm list", "");
 	CU_ASSERT_EQUAL(outcome.exit, 4);
 	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.err, "clusterd does not answer at "));
-	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.err, "; systemctl status clusterd\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.err, "; check systemctl status clusterd\n"));
 	outcome_free(&outcome);
 	outcome = fake_daemon_run("vm stop web1", "");
 	CU_ASSERT_EQUAL(outcome.exit, 4);
@@ -655,15 +666,15 @@ static void test_status(void)
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } },
 			      { "{\"do\":\"vms\"}", { OK("[" VM1 "]") } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } } },
-		  .out = "OK: 2 nodes up, 1 VM as wanted\n" },
+		  .out = "OK: 2 nodes up, 1 VM in the wanted state\n" },
 		{ .line = "status",
 		  .script = { { "{\"do\":\"status\"}", { OK(STATUS) } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } },
 			      { "{\"do\":\"vms\"}", { OK("[" VM1 "," VM2 "]") } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } } },
 		  .exit = 2,
-		  .out = "CRITICAL: VM db1 should run and is failed: evil ?[2J (given up; "
-			 "clusterctl vm start db1 to try again)\n" },
+		  .out = "CRITICAL: VM db1 should be running but is failed: evil ?[2J (gave up; "
+			 "run clusterctl vm start db1 to try again)\n" },
 		{ .line = "status --json",
 		  .script = { { "{\"do\":\"status\"}", { OK(STATUS) } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } },
@@ -679,7 +690,7 @@ static void test_status(void)
 			      { "{\"do\":\"vms\"}", { OK("[]") } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } } },
 		  .exit = 2,
-		  .out = "node     n3, which is not of this cluster  clusterd" },
+		  .out = "node     n3, which does not belong to this cluster  clusterd" },
 		/* No trouble by itself. */
 		{ .line = "status",
 		  .script = { { "{\"do\":\"status\"}", { OK(STATUS) } },
@@ -688,7 +699,8 @@ static void test_status(void)
 				     "{\"name\":\"n2\",\"state\":\"up\",\"changes\":[\"a\"]}]") } },
 			      { "{\"do\":\"vms\"}", { OK("[]") } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } } },
-		  .out = "changed  n2: no longer as validated; clusterctl node show says what\n" },
+		  .out = "changed  n2: changed since the last validation; see clusterctl node "
+			 "show\n" },
 		{ .line = "status",
 		  .script = { { "{\"do\":\"status\"}", { NO("denied", "not you") } } },
 		  .exit = 3,
@@ -718,7 +730,7 @@ static void test_without_quorum(void)
 		  .script = { { "{\"do\":\"fences\"}", { OK("[]") } },
 			      { "{\"do\":\"nodes\"}", { OK(GONE) } } },
 		  .out = "not seen by this node now; it was up\n",
-		  .err = "No quorum here: this is as of 1970-01-01 00:00:01; " },
+		  .err = "This node has no quorum: showing the state as of 1970-01-01 00:00:01, " },
 		{ .line = "vm list",
 		  .script = { { "{\"do\":\"vms\"}", { OK("[" SILENT "]") } } },
 		  .out = "n3 is lost\n",
@@ -727,7 +739,7 @@ static void test_without_quorum(void)
 		  .script = { { "{\"do\":\"events\"}", { OK("[{\"text\":\"died\"}]") } },
 			      { "{\"do\":\"status\"}", { OK(OLD_STATUS) } } },
 		  .out = "died\n",
-		  .err = "No quorum here: this is as of 1970-01-01 00:00:01; " },
+		  .err = "This node has no quorum: showing the state as of 1970-01-01 00:00:01, " },
 		{ .line = "events --follow",
 		  .script = { { "{\"do\":\"status\"}", { OK(OLD_STATUS) } },
 			      { "{\"do\":\"events\",\"limit\":50,\"follow\":true}",
@@ -735,7 +747,7 @@ static void test_without_quorum(void)
 				  NO("denied", "enough") } } },
 		  .exit = 7,
 		  .out = "died\n",
-		  .err = "No quorum here: this is as of 1970-01-01 00:00:01; " },
+		  .err = "This node has no quorum: showing the state as of 1970-01-01 00:00:01, " },
 		/* How old that is cannot be told, and events come all the same. */
 		{ .line = "events --follow",
 		  .script = { { "{\"do\":\"status\"}", { "no answer" } },
@@ -751,15 +763,16 @@ static void test_without_quorum(void)
 		{ .line = "vm show mail",
 		  .script = { { "{\"do\":\"vm\"}", { OK(SILENT) } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },
-		  .out = "as of                    1970-01-01 00:00:01; what happened since is not "
-			 "known on this node\nunknown because          n3 is lost\n" },
+		  .out = "as of                    1970-01-01 00:00:01; this node has no newer "
+			 "information\n"
+			 "unknown because          n3 is lost\n" },
 		{ .line = "status",
 		  .script = { { "{\"do\":\"status\"}", { OK(OLD_STATUS) } },
 			      { "{\"do\":\"nodes\"}", { OK(GONE) } },
 			      { "{\"do\":\"vms\"}", { OK("[]") } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } } },
 		  .exit = 2,
-		  .out = "as of    1970-01-01 00:00:01; what happened since is not known" },
+		  .out = "as of    1970-01-01 00:00:01; this node has no newer information" },
 	};
 
 	setenv("TZ", "UTC", 1);

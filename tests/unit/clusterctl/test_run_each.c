@@ -44,7 +44,7 @@ static void test_conditions(void)
 		{ .line = "vm stop tag=none",
 		  .script = { VMS },
 		  .exit = 3,
-		  .err = "selects no VM" },
+		  .err = "matches no VM" },
 		{ .line = "vm stop state=runing", .script = { VMS }, .exit = 2, .err = "running" },
 		{ .line = "vm stop node=n7",
 		  .script = { VMS, ASK_NODES },
@@ -55,20 +55,21 @@ static void test_conditions(void)
 		  .exit = 3,
 		  .err = "no VM 'web7'" },
 		/* An empty variable of a script must not select all. */
-		{ .line = "vm stop tag=", .script = { VMS }, .exit = 3, .err = "no selection" },
+		{ .line = "vm stop tag=", .script = { VMS }, .exit = 3,
+		  .err = "not a valid VM name or selection" },
 		{ .line = "vm stop tag=web,state=",
 		  .script = { VMS },
 		  .exit = 3,
-		  .err = "no selection" },
+		  .err = "not a valid VM name or selection" },
 		/* The name was forgotten. */
 		{ .line = "vm set tags=web ha=no",
 		  .script = { VMS },
 		  .exit = 3,
-		  .err = "no selection" },
+		  .err = "not a valid VM name or selection" },
 		{ .line = "vm console tag=web",
 		  .script = { VMS },
 		  .exit = 2,
-		  .err = "takes one VM, and 'tag=web' selects web1, web2" },
+		  .err = "accepts only one VM, but 'tag=web' selects web1, web2" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -98,7 +99,7 @@ static void test_each(void)
 		  .script = { VMS, WANT("web1", BEGUN("7")),
 			      WANT("web2", NO("unknown-outcome", "no answer")), ENDED("7") },
 		  .exit = 6,
-		  .err = "Outcome not known: web2\n" },
+		  .err = "Outcome unknown: web2\n" },
 		{ .line = "vm set tag=test tags=-test",
 		  .script = { VMS,
 			      { "{\"command\":{\"vm_set\":{\"name\":\"web2\"}}}",
@@ -118,7 +119,7 @@ static void test_each(void)
 		{ .line = "vm remove tag=web",
 		  .script = { VMS },
 		  .exit = 1,
-		  .err = "selects web1, web2\nNothing was changed: --yes" },
+		  .err = "selects web1, web2\nNothing was changed: use --yes" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));

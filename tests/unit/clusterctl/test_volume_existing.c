@@ -34,30 +34,30 @@ static void test_opened(void)
 			      { "{\"do\":\"vms\"}", { OK("[{\"name\":\"db\"}]") } } } },
 		{ .line = ADD,
 		  .exit = 1,
-		  .err = "fast is not opened: it is in use. Put that right, and repeat",
+		  .err = "cannot open fast: it is in use. Fix the problem and repeat",
 		  .script = { ADDS, VOLUMES("\"refusal\":\"it is in use\"") } },
 		{ .line = ADD " --no-wait",
-		  .err = "fast is on record already",
+		  .err = "fast is already in the cluster's records",
 		  .script = { VOLUMES("\"format\":\"existing\""), SETS("want", "online") } },
 		/* It was the second VM of that name. */
 		{ .line = "volume vms fast",
 		  .out = "# db@2\nclusterctl vm add db --stopped --firmware bios --disk "
 			 "'/clusterstorage/fast/db@2/vda.raw'\n",
-		  .err = "keeps no definitions",
+		  .err = "definitions are not stored on a volume",
 		  .script = { ONLINE("{\"id\":3,\"name\":\"db@2/vda.raw\",\"state\":\"there\"}"),
 			      { "{\"do\":\"vms\"}", { OK("[]") } } } },
 		/* Its guest booted from SATA. */
 		{ .line = "volume vms fast",
 		  .out = "# db\nclusterctl vm add db --stopped --firmware bios --bus sata --disk "
 			 "/clusterstorage/fast/db/sda.raw\n",
-		  .err = "keeps no definitions",
+		  .err = "definitions are not stored on a volume",
 		  .script = { ONLINE("{\"id\":3,\"name\":\"db/sda.raw\",\"state\":\"there\"}"),
 			      { "{\"do\":\"vms\"}", { OK("[]") } } } },
 		/* A slow node has yet to activate the disk. */
 		{ .line = "volume vms fast",
 		  .out = "# db\nclusterctl vm add db --stopped --firmware bios --disk "
 			 "/clusterstorage/fast/db/vda.raw\n",
-		  .err = "keeps no definitions",
+		  .err = "definitions are not stored on a volume",
 		  .script = { ONLINE(DISK("made", "12")), { "{\"do\":\"vms\"}", { OK("[]") } } } },
 	};
 
@@ -85,14 +85,14 @@ static void test_grown(void)
 			      ONLINE(DISK("there", "20")), TELLS } },
 		{ .line = "vm disk grow db vda 20M",
 		  .exit = 1,
-		  .err = "was given up meanwhile",
+		  .err = "was aborted in the meantime",
 		  .script = { FINDS, ONLINE(DISK("there", "10") "," PART),
 			      ONLINE(DISK("there", "10")) } },
 		/* A backup has begun meanwhile. */
 		{ .line = "vm disk grow db vda +5M",
 		  .exit = 1,
-		  .err = "has grown to 20 MiB all the same. Do not add to it again; finish with: "
-			 "clusterctl vm disk grow db vda 20M",
+		  .err = "has nevertheless grown to 20 MiB. Do not add to its size again; finish "
+			 "with: clusterctl vm disk grow db vda 20M",
 		  .script = { FINDS, ONLINE(DISK("there", "10")), SETS("extend", "db/vda.raw:20"),
 			      ONLINE(DISK("there", "20")),
 			      { "{\"do\":\"vm-disk-grow\"}", { NO("wrong-state", "wait") } } } },
@@ -107,7 +107,7 @@ static void test_grown(void)
 		  .script = { FINDS, ONLINE(DISK("there", "10")) } },
 		{ .line = "vm disk grow db vda 8M",
 		  .exit = 1,
-		  .err = "has 12 MiB, and cannot shrink",
+		  .err = "is already 12 MiB and cannot shrink",
 		  .script = { FINDS, ONLINE(DISK("there", "10")) } },
 	};
 

@@ -98,7 +98,7 @@ static void test_settings(void)
 		  .script = { ASK_SETTINGS("migration.bandwidth_mib_s", "0", "MiB/s"),
 			      { SETTING("1Gb/s"), { NO("invalid", "no") } } },
 		  .exit = 1,
-		  .err = "'1Gb/s': a small b is a bit" },
+		  .err = "'1Gb/s': a lowercase b means bits" },
 		{ .line = "settings set balance.high_percent 80%",
 		  .script = { ASK_SETTINGS("balance.high_percent", "80", "%"),
 			      { SETTING("80"), { CHANGED } } },

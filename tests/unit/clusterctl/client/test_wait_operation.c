@@ -91,8 +91,8 @@ static void test_stop_line(void)
 	_cleanup_(freep) char *early = wait_line(operation, vm, NULL, NULL, 7000, 90000);
 	_cleanup_(freep) char *late = wait_line(operation, vm, NULL, NULL, 91000, 90000);
 
-	CU_ASSERT_STRING_EQUAL(early, "web1: stop, stopping (7 s); off hard in 1 min 23 s, at once "
-				      "with --force");
+	CU_ASSERT_STRING_EQUAL(early, "web1: stop, stopping (7 s); forced power-off in 1 min 23 s, "
+			       "or now with --force");
 	CU_ASSERT_STRING_EQUAL(late, "web1: stop, stopping (91 s)");
 	json_decref(operation);
 	json_decref(vm);

@@ -46,13 +46,14 @@ static void test_skip(void)
 				   "{\"id\":3,\"name\":\"n3\",\"drained\":true}],"
 				   "\"maintenance\":{\"turns\":[{\"node\":3,\"step\":\"skipped\"},"
 				   "{\"node\":1,\"step\":\"draining\"}]}}") } } },
-		.err = "n3 stays drained until clusterctl node resume n3", .not_err = "n1" });
+		.err = "n3 stays drained until you run clusterctl node resume n3",
+			.not_err = "n1" });
 }
 
 static void test_two_kinds_of_work(void)
 {
 	fake_daemon_play(&(struct scene){ .line = "maintain start --run true --packages", .exit = 2,
-					  .err = "--packages and --run exclude each other" });
+					  .err = "--packages and --run cannot be used together" });
 }
 
 #define CLUSTER_STATUS(state)                                                                      \
@@ -67,8 +68,8 @@ static void test_two_kinds_of_work(void)
 static void test_cluster_status(void)
 {
 	static const struct scene scenes[] = {
-		{ CLUSTER_STATUS("running"), .out = "patching a maintenance is under way" },
-		{ CLUSTER_STATUS("paused"), .out = "patching a maintenance is paused" },
+		{ CLUSTER_STATUS("running"), .out = "patching maintenance is in progress" },
+		{ CLUSTER_STATUS("paused"), .out = "patching maintenance is paused" },
 		{ CLUSTER_STATUS("done"), .out = "OK: ", .not_out = "patching" },
 	};
 
@@ -88,9 +89,10 @@ static void test_plan_beside_soak(void)
 		{ PLAN_BESIDE("{\"state\":\"running\",\"at_ms\":99999999999999}"),
 		  .err = "Warning: validate guests is running" },
 		/* Its command has died long ago. */
-		{ PLAN_BESIDE("{\"state\":\"running\",\"at_ms\":1}"), .err = "take turns",
+		{ PLAN_BESIDE("{\"state\":\"running\",\"at_ms\":1}"),
+		  .err = "on these nodes in turn",
 		  .not_err = "validate" },
-		{ PLAN_BESIDE("{\"state\":\"passed\"}"), .err = "take turns",
+		{ PLAN_BESIDE("{\"state\":\"passed\"}"), .err = "on these nodes in turn",
 		  .not_err = "validate" },
 	};
 

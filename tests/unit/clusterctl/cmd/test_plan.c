@@ -33,11 +33,11 @@ static void test_why_not(void)
 {
 	static const struct scene scenes[] = {
 		{ .line = "why-not a n2 --snapshot -", .input = ROOMY,
-		  .out = "Nothing keeps a from n2: " },
+		  .out = "Nothing prevents a from running on n2: " },
 		{ .line = "why-not a n2 --snapshot -", .input = ROOMY,
-		  .out = "clusterctl vm migrate a n2 moves it there\n" },
+		  .out = "To move it there, run clusterctl vm migrate a n2\n" },
 		{ .line = "why-not off n2 --snapshot -", .input = ROOMY,
-		  .out = "off is off; nothing else keeps it from n2: " },
+		  .out = "off is off; nothing else prevents it from running on n2: " },
 		{ .line = "why-not a n3 --snapshot -", .input = ROOMY, .out = "a is not on n3: " },
 	};
 
@@ -54,19 +54,23 @@ static void test_usage(void)
 		  .exit = 2,
 		  .err = "WHAT is restart, place, drain, balance, admission or consolidate, not "
 			 "'restrat'; did you mean 'restart'?\n" },
-		{ .line = "plan drain --snapshot -", .exit = 2, .err = "drain wants the name" },
+		{ .line = "plan drain --snapshot -", .exit = 2,
+		  .err = "drain requires a node name" },
 		{ .line = "plan place n1 --snapshot -",
 		  .exit = 2,
-		  .err = "'n1' is too much: place is about the whole cluster\n" },
-		{ .line = "plan balance n1 --snapshot -", .exit = 2, .err = "'n1' is too much" },
+		  .err = "unexpected argument 'n1': place applies to the whole cluster\n" },
+		{ .line = "plan balance n1 --snapshot -", .exit = 2,
+		  .err = "unexpected argument 'n1'" },
 		{ .line = "plan admission 0 --snapshot -",
 		  .exit = 2,
-		  .err = "admission wants how many nodes may die, 1 to 64, not '0'\n" },
+		  .err = "admission expects the number of node failures, from 1 to 64, not '0'\n" },
 		{ .line = "plan admission n1 --snapshot -", .exit = 2, .err = "not 'n1'\n" },
 		{ .line = "plan consolidate n1 --snapshot -",
 		  .exit = 2,
-		  .err = "consolidate wants how many nodes may die, 1 to 64, not 'n1'\n" },
-		{ .line = "plan restart n1 n2 --snapshot -", .exit = 2, .err = "'n2' is too much" },
+		  .err = "consolidate expects the number of node failures, from 1 to 64, not "
+			 "'n1'\n" },
+		{ .line = "plan restart n1 n2 --snapshot -", .exit = 2,
+		  .err = "unexpected argument 'n2'" },
 		{ .line = "plan restrat --json",
 		  .exit = 2,
 		  .out = "{\n  \"error\": {\n    \"code\": \"invalid\",\n    \"text\": \"WHAT is ",
@@ -82,7 +86,8 @@ static void test_errors(void)
 		{ .line = "plan --snapshot /nonexistent/x",
 		  .exit = 1,
 		  .err = "clusterctl: /nonexistent/x: No such file or directory\n" },
-		{ .line = "plan --snapshot -", .exit = 1, .err = "clusterctl: -: it is empty\n" },
+		{ .line = "plan --snapshot -", .exit = 1,
+		  .err = "clusterctl: -: the file is empty\n" },
 		{ .line = "plan --snapshot - --json",
 		  .input = "{\"nodes\":[{\"name\":\"n1\"}]}",
 		  .exit = 1,
@@ -99,7 +104,7 @@ static void test_errors(void)
 		{ .line = "plan drain n1,n3 --snapshot -",
 		  .input = ROOMY,
 		  .exit = 1,
-		  .err = "n3 is not up, so nothing can move away from it; ask for restart\n" },
+		  .err = "n3 is not up, so no VM can migrate from it; use plan restart instead\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -108,7 +113,7 @@ static void test_errors(void)
 #define LOPSIDED(more)                                                                             \
 	SMALL "{\"name\":\"a\",\"node\":\"n1\",\"memory_mib\":3072" more "},"                      \
 	      "{\"name\":\"b\",\"node\":\"n1\",\"memory_mib\":3072" more "}]"
-#define HELD "No VM moves.\nThe nodes would be more equally full if these VMs could move:\n"
+#define HELD "No VM moves.\nThe nodes would be better balanced if these VMs could move:\n"
 
 /* A lopsided cluster that cannot be balanced is told from one that is balanced. */
 static void test_held(void)
@@ -124,7 +129,7 @@ static void test_held(void)
 		{ .line = balance,
 		  .input = LOPSIDED("") ",\"rules\":[{\"name\":\"r\",\"kind\":\"together\","
 			   "\"vms\":[\"a\",\"b\"]}]}",
-		  .out = HELD "  a stays on n1: n2: no place for it together with b" },
+		  .out = HELD "  a stays on n1: n2: cannot take the VM together with b" },
 		{ .line = "plan balance --snapshot - --json", .input = LOPSIDED("") "}",
 		  .out = "\"held\": []" },
 		{ .line = balance, .input = ROOMY, .out = "There is nothing to do.\n" },
@@ -141,10 +146,10 @@ static void test_tables(void)
 		  .input = ROOMY,
 		  .out = "1 VM starts.\n"
 			 "VM  STEP   FROM  TO  WHY\n"
-			 "a   start  n1    n2  that node is the least full with it\n" },
+			 "a   start  n1    n2  that node will be the least full\n" },
 		{ .line = "plan place --snapshot -",
 		  .input = ROOMY,
-		  .out = "off  start  -     n2  that node is the least full with it\n" },
+		  .out = "off  start  -     n2  that node will be the least full\n" },
 		{ .line = "plan drain n1 --snapshot -",
 		  .input = SMALL "{\"name\":\"a\",\"node\":\"n1\",\"memory_mib\":1024,"
 			   "\"drain\":\"stop\",\"movable\":false},"
@@ -152,8 +157,8 @@ static void test_tables(void)
 			   "\"drain\":\"leave\"}]}",
 		  .out = "1 VM moves.\n"
 			 "VM  STEP  FROM  TO  WHY\n"
-			 "a   stop  n1    n2  that node is the least full with it\n"
-			 "Left there, as set with drain=leave: b\n" },
+			 "a   stop  n1    n2  that node will be the least full\n"
+			 "Left on the node because of drain=leave: b\n" },
 		{ .line = "plan drain n2 --snapshot -",
 		  .input = ROOMY,
 		  .out = "1 VM moves.\n"
@@ -162,17 +167,15 @@ static void test_tables(void)
 		{ .line = "plan restart n1 --snapshot -",
 		  .input = FULL,
 		  .exit = 1,
-		  .out = "1 VM has no place.\n"
+		  .out = "1 VM cannot be placed.\n"
 			 "NO PLACE  WHY\n"
-			 "web       n2: no more than 4096 MiB left, and it needs 6144; n3: not up\n"
-			 "If ones of lower priority are stopped, too (make_room=stop), it has a "
+			 "web       n2: at most 4096 MiB left, but the VM needs 6144; n3: not up\n"
+			 "If lower-priority VMs are also stopped (make_room=stop), the VM has a "
 			 "place.\n" },
 		{ .line = "plan drain n1 --snapshot -",
 		  .input = FULL,
 		  .exit = 1,
-		  .out = "1 VM has to stay.\n"
-			 "STAYS  WHY\n"
-			 "web    n2: no more than 4096" },
+		  .out = "1 VM has to stay.\nSTAYS  WHY\nweb    n2: at most 4096" },
 		{ .line = "plan restart n1,n2 --snapshot -",
 		  .input = ROOMY,
 		  .exit = 1,
@@ -188,23 +191,25 @@ static void test_admission(void)
 	static const struct scene scenes[] = {
 		{ .line = "plan admission --snapshot -",
 		  .input = ROOMY,
-		  .out = "Any node may die: every VM finds a place on the others.\n",
-		  .not_out = "Not counted" },
+		  .out = "Any node can fail: every VM can restart on the remaining nodes.\n",
+		  .not_out = "not counted" },
 		{ .line = "plan admission --snapshot -",
 		  .input = FULL,
 		  .exit = 1,
-		  .out = "If n1 died, web would have no place.\n"
-			 "So it is in 2 of 2 cases.\n"
+		  .out = "If n1 failed, web would have nowhere to restart.\n"
+			 "This happens in 2 of 2 cases.\n"
 			 "To see why: clusterctl plan --snapshot - restart n1\n" },
 		/* With all nodes lost there is no room to count. */
 		{ .line = "plan admission 5 --snapshot -",
 		  .input = ROOMY,
 		  .exit = 1,
-		  .out = "If n1, n2 died, a would have no place, nor would 2 other VMs.\n" },
+		  .out = "If n1, n2 failed, a would have nowhere to restart, nor would 2 other "
+			 "VMs.\n" },
 		{ .line = "plan admission --snapshot -",
 		  .input = SMALL "{\"name\":\"a\",\"node\":\"n1\",\"memory_mib\":1,\"owners\":"
 				 "[\"n1\",\"n3\"]}]}",
-		  .out = "Not counted, because that can leave no node that may run them: a\n" },
+		  .out = "These VMs are not counted, because all nodes that are allowed to run "
+			 "them could fail: a\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -215,16 +220,18 @@ static void test_consolidate(void)
 	static const struct scene scenes[] = {
 		{ .line = "plan consolidate --snapshot -",
 		  .input = SPARE,
-		  .out = "Empty then, and can be switched off: n1\n"
-			 "Any other node may die: every VM finds a place on the others.\n" },
+		  .out = "These nodes would then be empty and could be powered off: n1\n"
+			 "Any other node can fail: every VM can restart on the remaining "
+			 "nodes.\n" },
 		{ .line = "plan consolidate 2 --snapshot -",
 		  .input = SPARE,
 		  .out = "No node can be spared.\n"
-			 "Any 2 nodes may die: every VM finds a place on the others.\n" },
+			 "Any 2 nodes can fail: every VM can restart on the remaining nodes.\n" },
 		{ .line = "plan consolidate --snapshot -",
 		  .input = FULL,
 		  .exit = 1,
-		  .out = "No node can be spared.\nIf n1 died, web would have no place.\n" },
+		  .out = "No node can be spared.\n"
+			 "If n1 failed, web would have nowhere to restart.\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));

@@ -350,22 +350,23 @@ static void test_peers(void)
 	set_up();
 	RUN("peer token", 0, "clusterctl peer add berlin 192.0.2.51 --token ");
 	RUN("peer token --address a.example,::2", 0, "add berlin a.example,::2 --token");
-	RUN("peer token --address a,,b", 2, "'' is not taken");
+	RUN("peer token --address a,,b", 2, "'' is not valid");
 	RUN("peer add paris 127.0.0.1", 2, "--token is missing");
 	peer_token_write(&paris_token, token);
 	add = mem_printf("peer add paris 127.0.0.1 --token %s", token);
-	RUN(add, 0, "type there: clusterctl peer add berlin");
+	RUN(add, 0, "run this there: clusterctl peer add berlin");
 	CU_ASSERT(WAS_ASKED(paris.key));
 	put("@/says/peer-vms", "{`ok`:true}");
-	RUN(add, 0, "paris answers");
+	RUN(add, 0, "paris is reachable");
 	for (size_t i = 0; i < ARRAY_SIZE(rooms); i++) {
 		_cleanup_(freep) char *line = mem_printf("%s --room %s", add, rooms[i].typed);
 
-		RUN(line, rooms[i].asked ? 0 : 2, rooms[i].asked ? "is a peer" : "--room is a");
+		RUN(line, rooms[i].asked ? 0 : 2, rooms[i].asked ? "is a peer" :
+		    "--room must be a");
 		CU_ASSERT(!rooms[i].asked || WAS_ASKED(rooms[i].asked));
 	}
 	typo = mem_printf("peer add paris 127.0.0.1 --token %.60s", token);
-	RUN(typo, 2, "no token");
+	RUN(typo, 2, "not a peer token");
 	CU_ASSERT(shell("cp @/own.key @/kept.key; cp @/paris.key @/own.key"));
 	RUN(add, 1, "own token");
 	CU_ASSERT(shell("mv @/kept.key @/own.key") && !WAS_ASKED("peer_set"));
@@ -378,22 +379,23 @@ static void test_add(void)
 	has_vm(WORD("off", "0", ""), RECORD("/a", ""));
 	RUN("replica add web1", 2, "--to PEER");
 	RUN("replica add web1 --to paris --every 10s", 2, "the shortest interval is 1m");
-	RUN("replica add web1 --to paris --keep 0", 2, "--keep is");
+	RUN("replica add web1 --to paris --keep 0", 2, "--keep must be");
 	RUN("replica add web1 --to paris --bridge a=b --bridge c=b", 2, "not 'c=b'");
-	RUN("replica add web1 --to paris --bridge br1=br7", 1, "would both be br7");
+	RUN("replica add web1 --to paris --bridge br1=br7", 1, "would both map to br7");
 	RUN("replica add web1 --to safe --keep 3", 2, "is a vault");
 	RUN("replica add web1 --to pariss", 3, "Did you mean 'paris'");
 	put("@/says/peer-check", "{`ok`:false,`text`:`it has no bridge br7`}");
 	RUN("replica add web1 --to paris", 1, "paris refuses: it has no bridge br7");
 	CU_ASSERT(!WAS_ASKED("replica_ask"));
 	put("@/says/peer-check", "{`ok`:true}");
-	RUN("replica add web1 --to paris:big --bridge br7=br0", 0, "sda is raw, and is read whole");
+	RUN("replica add web1 --to paris:big --bridge br7=br0", 0,
+	    "sda is raw, so it is read in full");
 	CU_ASSERT(WAS_ASKED("`name`:`br0`") && WAS_ASKED("`every_s`:300"));
 	CU_ASSERT(WAS_ASKED("`volume`:`big`,`what`:`add`"));
 
 	has_vm(WORD("off", "0", "paris"), RECORD("/a", SITE("here", "0", "")));
 	CU_ASSERT(shell("rm @/says/peer-check"));
-	RUN("replica add web1 --to paris --keep 9", 0, "the change is not checked");
+	RUN("replica add web1 --to paris --keep 9", 0, "the change could not be checked");
 	CU_ASSERT(WAS_ASKED("`bridges`:`br7=br0`,`every_s`:600,`keep`:9"));
 	RUN("replica sync web1 --to safe", 1, "has no replica at safe");
 	RUN("replica switch web1", 1, "has not left this site");
@@ -417,7 +419,7 @@ static void test_away(void)
 	has_vm(WORD("away", "3", "paris"),
 	       RECORD("/a", SITE("away", "3", ",`handed`:`web1/" POINT(2) "`")));
 	put(HOME "/.switch", "{`starts`:true,`term`:3}");
-	RUN("replica switch web1 --timeout 1s", 6, "may run at paris, or nowhere");
+	RUN("replica switch web1 --timeout 1s", 6, "may be running at paris, or not at all");
 	RUN("replica stay web1", 1, "add --force");
 	put("@/says/peer-check", "{`ok`:true,`claimed`:true}");
 	RUN("replica stay web1", 1, "is about to start it");
@@ -426,14 +428,14 @@ static void test_away(void)
 	RUN("replica stay web1", 0, "belongs to this site");
 	RUN("replica test web1x", 3, "here yet");
 	put("@/says/peer-take", "{`ok`:true,`problem`:`no memory`,`old_files`:[`/old`]}");
-	RUN("replica switch web1", 1, "at paris stay until you delete them: /old");
+	RUN("replica switch web1", 1, "at paris are kept until you delete them: /old");
 	CU_ASSERT(WAS_ASKED("`point`:`" POINT(2) "`,`start`:true,`term`:3"));
 	has_vm(WORD("off", "3", "paris"),
 	       RECORD("/a", SITE("here", "3", "") ",`snapshots`:[{`name`:`s1`}]"));
 	RUN("replica switch web1 --plan", 0, "vm snapshot remove web1 s1");
 	RUN("replica switch web1 --plan", 0, "so paris may still refuse web1");
 	has_vm(WORD("away", "3", "paris"), RECORD("/a", SITE("away", "3", ",`yielded`:true")));
-	RUN("replica switch web1 --plan", 1, "has taken web1 by a failover");
+	RUN("replica switch web1 --plan", 1, "has taken over web1 in a failover");
 }
 
 /* ---- the receiver ---- */
@@ -460,28 +462,28 @@ static void test_would_not_start(void)
 static void test_questions(void)
 {
 	set_up();
-	ANSWERS("[1", "does not know that question");
-	ANSWERS("{`ask`:`take`,`uuid`:`../x`}", "names no uuid");
+	ANSWERS("[1", "does not support this request");
+	ANSWERS("{`ask`:`take`,`uuid`:`../x`}", "contains no valid UUID");
 	AGREES(ABOUT("may-receive", ""));
-	check("peer answer rome", ABOUT("may-receive", ""), 0, "another peer sends");
-	check("peer answer rome", TAKE(1), 0, "no point of that VM has arrived");
-	ANSWERS(TAKE(2), "not the newest point");
+	check("peer answer rome", ABOUT("may-receive", ""), 0, "another peer already sends");
+	check("peer answer rome", TAKE(1), 0, "no restore point of that VM has arrived");
+	ANSWERS(TAKE(2), "not the newest one received");
 	AGREES(ABOUT("check", ",`for`:`take`,`networks`:[{`name`:`br0`}]"));
 	CU_ASSERT(shell("[ `$(ls -A @/data1)` = secret ]"));
 	ANSWERS(ABOUT("check", ",`networks`:[{`name`:`br9`,`here`:`br7`}]"), "--bridge br7=");
-	ANSWERS(ABOUT("check", ",`volume`:`store`"), "or is not mounted: choose among data1");
-	ANSWERS(ABOUT("check", ",`bytes`:9000000000000000000"), "make room there");
+	ANSWERS(ABOUT("check", ",`volume`:`store`"), "or is not mounted: choose one of data1");
+	ANSWERS(ABOUT("check", ",`bytes`:9000000000000000000"), "free up space there");
 	put("@/says/site-vms", "[{`name`:`web1`,`uuid`:`other`,`current`:true}]");
-	ANSWERS(ABOUT("check", ",`name`:`web1`"), "another VM is called web1");
+	ANSWERS(ABOUT("check", ",`name`:`web1`"), "another VM at that site is named web1");
 	ANSWERS("{`ask`:`vms`}", "`uuid`: `other`");
 
 	has_vm(WORD("off", "0", ""), RECORD("/a", ""));
-	ANSWERS(ABOUT("may-receive", ""), "takes it for its own");
-	ANSWERS(TAKE(1), "has a web1 of its own");
+	ANSWERS(ABOUT("may-receive", ""), "a VM of its own with the same UUID");
+	ANSWERS(TAKE(1), "has its own VM web1");
 	CU_ASSERT(!WAS_ASKED("command"));
 	has_vm(WORD("away", "4", "paris"), RECORD("/a", SITE("away", "4", "")));
 	ANSWERS("{`ask`:`vms`}", "`there`: `away`");
-	ANSWERS(TAKE(1), "since it was handed over");
+	ANSWERS(TAKE(1), "was already handed over to this site");
 	put("@/says/site-vms", "[]");
 	put("@/says/status", "{}");
 	ANSWERS("{`ask`:`vms`}", "no quorum");
@@ -538,9 +540,9 @@ static void test_namesakes(void)
 	set_up();
 	CU_ASSERT(shell("cp -a " HOME " @/store/web1-" SECOND));
 	ARRIVES(2);
-	RUN("replica list", 0, "whose newest point is " POINT(1) " has the uuid " SECOND);
-	RUN("replica test web1", 2, SECOND " from paris (newest point " POINT(1) ")");
-	RUN("replica test web1", 2, "from paris (newest point " POINT(2) ")");
+	RUN("replica list", 0, "whose newest restore point is " POINT(1) " has UUID " SECOND);
+	RUN("replica test web1", 2, SECOND " from paris (newest restore point " POINT(1) ")");
+	RUN("replica test web1", 2, "from paris (newest restore point " POINT(2) ")");
 }
 
 #define FAILOVER "replica failover web1 --yes web1"
@@ -552,24 +554,26 @@ static void test_failover(void)
 	ARRIVES(2);
 	AGREES(ABOUT("received", ""));
 	ARRIVES(3);
-	RUN("vm backup restore web1 --volume data1", 1, "web1 is a VM of paris, and may run there");
+	RUN("vm backup restore web1 --volume data1", 1,
+	    "web1 belongs to paris and may be running there");
 	CU_ASSERT(shell("sed -i s/from/made-here/ " HOME "/" POINT(1) "/backup.json"));
-	RUN("vm backup restore web1 " POINT(1) " --volume data1", 1, "web1 is a VM of paris");
+	RUN("vm backup restore web1 " POINT(1) " --volume data1", 1, "web1 belongs to paris and");
 	ARRIVES(1);
 	RUN("vm backup restore web1 --volume data1 --as old --plan", 0, "old");
 	RUN("replica failover db", 3, "no peer has sent a copy of 'db'");
-	RUN("replica failover web1 --yes db", 2, "--yes takes the name");
+	RUN("replica failover web1 --yes db", 2, "--yes must be followed by the name");
 	RUN("replica failover web1", 1, "Nothing was changed");
-	RUN("replica failover web1 --plan", 0, "All that it has written since is lost");
+	RUN("replica failover web1 --plan", 0,
+	    "Everything that it has written since then will be lost");
 	put("@/says/peer-vms", "{`ok`:true,`vms`:" WORD("runs", "3", "") "}");
-	RUN(FAILOVER, 1, "web1 is running in paris, which answers");
+	RUN(FAILOVER, 1, "web1 is running at paris, which is reachable");
 	CU_ASSERT(shell("[ ! -e @/data1/web1 ]; rm @/says/peer-vms; ls -i " STANDBY " >@/inodes"));
 
 	put("@/says/vm-add", "!unknown-outcome");
-	RUN(FAILOVER, 6, "stay for the next try");
+	RUN(FAILOVER, 6, "are kept for the next attempt");
 	CU_ASSERT(shell("rm @/says/vm-add"));
 	put("@/says/replica_ask", "!no-quorum");
-	RUN(FAILOVER, 5, "the files that an earlier try has made");
+	RUN(FAILOVER, 5, "the files that an earlier attempt created");
 	CU_ASSERT(WAS_ASKED("<uuid>" UUID) && WAS_ASKED(MAC) && WAS_ASKED("br0"));
 	CU_ASSERT(WAS_ASKED("<genid>") && !WAS_ASKED(GENID) && !WAS_ASKED("secret"));
 	CU_ASSERT(WAS_ASKED("`shop`") && !WAS_ASKED("n7") && !WAS_ASKED("vm_want"));
@@ -588,15 +592,15 @@ static void test_failover(void)
 
 	has_vm(WORD("off", "4", "paris"), RECORD("@/data1/web1/sda.raw", SITE("here", "4", "")));
 	CU_ASSERT(shell("rm @/says/vm_want"));
-	RUN(FAILOVER " --point " POINT(1), 1, "was made of " POINT(3));
+	RUN(FAILOVER " --point " POINT(1), 1, "was created from " POINT(3));
 	CU_ASSERT(!WAS_ASKED("command"));
 	RUN(FAILOVER, 0, "clusterctl replica protect web1");
 	CU_ASSERT(WAS_ASKED("`wanted`:`running`") && !WAS_ASKED("replica_ask"));
-	RUN(FAILOVER, 0, "belongs to this site already");
+	RUN(FAILOVER, 0, "already belongs to this site");
 	CU_ASSERT(!WAS_ASKED("command"));
 	put("@/says/vm", RECORD("/a", ",`site`:{`replicas`:[{`peer`:`paris`,`paused`:true,`sent`:{"
 				      "`point`:`web1/" POINT(3) "`}}]}"));
-	RUN(FAILOVER " --point 2026-12-21T1403", 0, "belongs to this site already");
+	RUN(FAILOVER " --point 2026-12-21T1403", 0, "already belongs to this site");
 	RUN(FAILOVER " --point " POINT(1), 1, "restore web1 " POINT(1) " --in-place");
 }
 
@@ -607,7 +611,7 @@ static void test_earlier_point(void)
 	AGREES(ABOUT("received", ""));
 	ARRIVES(3);
 	CU_ASSERT(shell("qemu-io -c 'write -P 7 192k 4k' " HOME "/" POINT(3) "/sdb.qcow2"));
-	RUN(FAILOVER, 1, "--point chooses an earlier one");
+	RUN(FAILOVER, 1, "choose an earlier restore point with --point");
 	CU_ASSERT(STANDBY_SHOWS(2));
 	RUN(FAILOVER " --point 2026-12-21T1401", 0, "belongs to this site");
 	CU_ASSERT(VM_SHOWS(1));
@@ -622,7 +626,7 @@ static void test_take_in_place(void)
 	ANSWERS(TAKE(1), "has snapshots");
 	has_vm(WORD("away", "2", "paris"), RECORD("@/data1/web1/sda.raw", SITE("away", "2", "")));
 	put("@/says/peer-vms", "{`ok`:true,`vms`:" WORD("off", "5", "") "}");
-	ANSWERS(TAKE(1), "paris keeps web1 by now");
+	ANSWERS(TAKE(1), "paris now keeps web1");
 	CU_ASSERT(!WAS_ASKED("vm-edit"));
 	put("@/says/peer-vms", "{`ok`:true,`vms`:" WORD("away", "3", "") "}");
 	put("@/says/dumpxml", "{`xml`:`<domain><metadata><t:copies xmlns:t='" TPM_NAMESPACE
@@ -658,11 +662,12 @@ static void test_old_files(void)
 	set_up_return();
 	put("@/says/vms", "[{`name`:`thin`,`essence`:{`disks`:[{`chain`:["
 			  "`@/data1/web1/old.raw`]}]}}]");
-	RUN(FAILOVER " --plan --json", 0, "must stay: thin is built on it");
+	RUN(FAILOVER " --plan --json", 0,
+	    "Do not delete @/data1/web1/old.raw: thin is based on it");
 	CU_ASSERT(holds("@/out", "`old_files`: []"));
 	put("@/says/vms", "[{`name`:`twin`,`essence`:{`disks`:[{`readonly`:true,`source`:"
 			  "`@/data1/web1/old.raw`}]}}]");
-	RUN(FAILOVER " --plan --json", 0, "must stay: twin uses it");
+	RUN(FAILOVER " --plan --json", 0, "Do not delete @/data1/web1/old.raw: twin uses it");
 	CU_ASSERT(holds("@/out", "`old_files`: []"));
 
 	/* The old disk is gone, and the new one gets its name. */
@@ -675,13 +680,13 @@ static void test_stay_after_takeover(void)
 {
 	set_up_return();
 	put("@/says/vm-edit", "!unknown-outcome");
-	RUN(FAILOVER, 6, "stay for the next try");
+	RUN(FAILOVER, 6, "are kept for the next attempt");
 	RUN("replica stay web1 --force", 0, "belongs to this site");
 	IS_AWAY("sda.raw", "");
-	RUN("replica stay web1 --force", 1, "does not have its old disks");
+	RUN("replica stay web1 --force", 1, "no longer uses its old disks");
 	ARRIVES(2);
-	RUN(FAILOVER, 6, "sda-2.raw and its other new files stay");
-	RUN("replica stay web1 --force", 1, "does not have its old disks");
+	RUN(FAILOVER, 6, "sda-2.raw and the VM's other new files are kept");
+	RUN("replica stay web1 --force", 1, "no longer uses its old disks");
 	CU_ASSERT(!WAS_ASKED("replica_ask"));
 }
 
@@ -744,7 +749,7 @@ static void test_hostile_peer(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(barred); i++) {
 		set_up_hostile(barred[i], "");
-		ANSWERS(TAKE(1), "a peer may not name that file");
+		ANSWERS(TAKE(1), "a peer's VM is not allowed to use that file");
 		CU_ASSERT(!WAS_ASKED("vm-add") && holds("@/out", WITH_TRUST("NAME")));
 	}
 	RUN(WITH_TRUST("web2"), 0, "web2");
@@ -806,7 +811,7 @@ static void test_restore_in_place(void)
 		      "</domain>`"));
 	put("@/says/vm-edit", "{`interrupts`:true}");
 	outcome = fake_daemon_run("vm backup restore web1 " POINT(1) " --in-place --yes", "");
-	CU_ASSERT(strstr(outcome.err, "web1 is restored") != NULL);
+	CU_ASSERT(strstr(outcome.err, "web1 was restored") != NULL);
 	CU_ASSERT(holds("@/data1/.clusterd/tpm/" UUID "/1", "sealed"));
 	outcome_free(&outcome);
 }
@@ -819,9 +824,9 @@ static void test_trial(void)
 	RUN("replica test-end web1", 1, "lacks the tag");
 	CU_ASSERT(!WAS_ASKED("command"));
 	put("@/says/vm", "!no-such");
-	RUN("replica test-end web1", 0, "no test is under way");
+	RUN("replica test-end web1", 0, "no test is in progress");
 	RUN("replica switch web1", 3, "belongs to paris, and only its replica is here");
-	RUN("replica pause web1", 3, "type this command there");
+	RUN("replica pause web1", 3, "run this command at that site");
 	RUN("replica test-end db", 3, "no peer has sent");
 	RUN("replica test web1 --network br0", 1, "two machines would have the same address");
 	RUN("replica test web1 --network none", 1, "no node has a bridge 'none'");
@@ -833,10 +838,10 @@ static void test_trial(void)
 	put("@/says/vm", "{`name`:`web1-test`,`tags`:[`replica-test`],`notes`:`Test of web1, with "
 			 "its links down, from " POINT(1) "`,`essence`:{`disks`:[{`source`:"
 			 "`@/data1/web1-test/sda.raw`}]}}");
-	RUN("replica test web1", 0, "is there already");
+	RUN("replica test web1", 0, "already exists");
 	CU_ASSERT(WAS_ASKED("vm_want") && !WAS_ASKED("vm-add"));
-	RUN("replica test web1 --same-network", 1, "another test is under way");
-	RUN("replica test-end web1-test --plan", 0, "web1-test would be switched off");
+	RUN("replica test web1 --same-network", 1, "another test is in progress");
+	RUN("replica test-end web1-test --plan", 0, "web1-test would be powered off");
 	RUN("replica test-end web1", 0, "sda.raw is removed");
 	CU_ASSERT(WAS_ASKED("`force`:true,`name`:`web1-test`,`wanted`:`stopped`"));
 }

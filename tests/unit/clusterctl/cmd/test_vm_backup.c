@@ -320,7 +320,7 @@ static void test_list(void)
 	play_all(scenes, ARRAY_SIZE(scenes));
 	put(HOME "/" FIRST "/" BACKUP_RECORD, "{");
 	PLAY(.line = "vm backup list --from @/store",
-	     .out = "it needs vda of " FIRST ", which is missing");
+	     .out = "it depends on disk vda of " FIRST ", which is missing");
 }
 
 #define TO_FILE " --disk vda --to @/data1/disk"
@@ -329,14 +329,14 @@ static void test_choice(void)
 {
 	static const struct scene scenes[] = {
 		{ .line = "vm backup restore web1 2026-12-21 --from @/store" TO_FILE, .exit = 2,
-		  .err = "may mean 2 points: " THIRD ", " SECOND },
+		  .err = "matches 2 restore points: " THIRD ", " SECOND },
 		{ .line = "vm backup restore web1 2025 --from @/store" TO_FILE, .exit = 3,
-		  .err = "web1 has no point 2025" },
+		  .err = "web1 has no restore point 2025" },
 		{ .line = "vm backup restore web1 " THIRD " --from " HOME "/" FIRST TO_FILE,
-		  .exit = 2, .err = "is not the name of the point of --from" },
+		  .exit = 2, .err = "is not the name of the restore point given with --from" },
 		{ .line = "vm backup restore web1" TO_FILE,
 		  .script = { VOLUMES_WITH("," STORE("none")), ASKS("vms", "[]") }, .exit = 1,
-		  .err = "The point may be in a store that cannot be read" },
+		  .err = "The restore point may be in a backup store that cannot be read" },
 		{ .line = "vm backup restore web1 " FIRST " --plan" TO_FILE,
 		  .script = { VOLUMES_WITH("," STORE("none")), ASKS("vms", "[]") },
 		  .err = "would be restored from " FIRST },
@@ -344,9 +344,10 @@ static void test_choice(void)
 		{ .line = "vm backup restore web1 --in-place --yes",
 		  .script = { CLUSTER(VM("shop", UUID) "," VM("web1", OTHER_UUID)) }, .exit = 3,
 		  .err = "there is no backup of 'web1'" },
-		{ .line = "vm backup restore" TO_FILE, .exit = 2, .err = "name a VM" },
+		{ .line = "vm backup restore" TO_FILE, .exit = 2, .err = "specify a VM" },
 		{ .line = "vm backup restore web1 --as a --in-place", .exit = 2, .err = "one" },
-		{ .line = "vm backup restore web1 --disk vda", .exit = 2, .err = "goes with" },
+		{ .line = "vm backup restore web1 --disk vda", .exit = 2,
+		  .err = "--disk requires" },
 		{ .line = "vm backup restore web1 --to x", .exit = 2, .err = "--disk TARGET" },
 		{ .line = "vm backup restore web1" TO_FILE ".VMDK", .exit = 2, .err = "qemu-img" },
 	};
@@ -361,7 +362,7 @@ static void test_choice(void)
 	CU_ASSERT_EQUAL(run("mv", "@/store/web1-" OTHER_UUID "/2027-01-01T0200-9", HOME, NULL), 0);
 	PLAY(.line = "vm backup restore web1 2027 --in-place --yes",
 	     .script = { CLUSTER(WEB1 "," VM("db", OTHER_UUID)) }, .exit = 1,
-	     .err = "lies among the points of web1");
+	     .err = "is stored with the restore points of web1");
 	CU_ASSERT(nothing_was_left());
 }
 
@@ -372,7 +373,7 @@ static void test_to_file(void)
 	set_up();
 	PLAY(.line = "vm backup restore --from " HOME "/" SECOND TO_FILE, .err = "(raw)");
 	CU_ASSERT(shows("@/data1/disk", "raw", 2));
-	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1, .err = "there already");
+	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1, .err = "already exists");
 	CU_ASSERT(shows("@/data1/disk", "raw", 2));
 	PLAY(.line = "vm backup restore --from " HOME " --disk vdc --to @/data1/c", .exit = 3,
 	     .err = "has no disk vdc; it has vda, vdb");
@@ -388,11 +389,12 @@ static void test_second_vm(void)
 
 	set_up();
 	PLAY(.line = "vm backup restore web1", .script = { CLUSTER(WEB1) }, .exit = 1,
-	     .err = "web1 exists: use --as NAME for a second one, or --in-place");
+	     .err = "web1 already exists: use --as NAME to restore it as a second VM, or use "
+		    "--in-place");
 	PLAY(.line = "vm backup restore web1 --as web1", .script = { CLUSTER(WEB1) }, .exit = 1,
-	     .err = "another VM is called web1");
+	     .err = "another VM is already named web1");
 	PLAY(.line = "vm backup restore web1 --as ../x", .script = { CLUSTER(WEB1) }, .exit = 1,
-	     .err = "is not good here");
+	     .err = "is not a valid VM name");
 	PLAY(.line = "vm backup restore web1 --as old --volume store", .script = { CLUSTER(WEB1) },
 	     .exit = 1, .err = "is for backups");
 	PLAY(.line = "vm backup restore web1 --as old --volume data2 --plan",
@@ -408,7 +410,7 @@ static void test_second_vm(void)
 			.script = { CLUSTER(WEB1), ADDS("old"),
 				    SETS("old", "owners", "n7", NO("no-such", "there is no n7")),
 				    SETS("old", "max_blackout", "2s", OK("{}")) },
-			.err = "stay with the original: apart=db backup=02:00");
+			.err = "are not copied from the original VM: apart=db backup=02:00");
 	CU_ASSERT(shows("@/data1/old/vda.raw", "raw", 2));
 	CU_ASSERT(shows("@/data2/old/vdb.qcow2", "qcow2", 2));
 	CU_ASSERT(has("@/data1/old/nvram.raw", "variables"));
@@ -443,7 +445,7 @@ static void test_itself(void)
 	CU_ASSERT(defines(answer, "<genid>") && !defines(answer, GENID));
 	PLAY(.line = "vm backup restore --from @/model --plan",
 	     .script = { CLUSTER(""), MAY("vm-add"), MAY("vm-add") },
-	     .err = "no volume of this cluster; it had backup=02:00");
+	     .err = "not a volume of this cluster; its settings were backup=02:00");
 
 	/* The name in a later point does not become that of an earlier one. */
 	CU_ASSERT_EQUAL(run("sed", "-i", "s/\"web1\"/\"other\"/", HOME "/" THIRD "/backup.json",
@@ -465,11 +467,11 @@ static void test_in_place(void)
 		  .script = { CLUSTER(WEB1), RECORD("\"wanted\":\"stopped\",\"snapshots\":[{}]") },
 		  .exit = 1, .err = "has snapshots" },
 		{ .line = "vm backup restore web1 --in-place", .script = { CLUSTER("") }, .exit = 1,
-		  .err = "leave --in-place out" },
+		  .err = "omit --in-place" },
 		{ .line = "vm backup restore web1 --in-place",
 		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .exit = 1, .err = "--yes" },
 		{ .line = "vm backup restore web1 --in-place --plan",
-		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .err = "an old clock" },
+		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .err = "The guest's clock" },
 		{ .line = "vm backup restore web1 --in-place --yes",
 		  .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"),
 			      RECORD("\"wanted\":\"running\"") },
@@ -491,7 +493,8 @@ static void test_in_place(void)
 	PLAY(.line = "vm backup restore web1 --in-place --plan",
 	     .script = { CLUSTER(WEB1 ",{\"name\":\"thin\",\"essence\":{\"disks\":[{\"chain\":"
 				      "[\"@/data1/web1/vda.raw\"]}]}}"), IS_OFF, MAY("vm-edit") },
-	     .err = "must stay: thin is built on it", .not_err = "until you delete");
+	     .err = "Do not delete @/data1/web1/vda.raw: thin is based on it",
+	     .not_err = "until you delete");
 	one = ANSWER(.line = "vm backup restore web1 2026-12-20 --in-place --disk vda --yes --json",
 		     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF, EDITS(OK("{}")) },
 		     .err = "until you delete them: @/data1/web1/vda.raw\n");
@@ -501,7 +504,7 @@ static void test_in_place(void)
 	answer = ANSWER(.line = "vm backup restore web1 --in-place --yes --json",
 			.script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
 				    EDITS(OK("{}")) },
-			.err = "web1 is restored, and is off");
+			.err = "web1 was restored and is powered off");
 	CU_ASSERT(has("@/data1/web1/vda.raw", "today"));
 	CU_ASSERT(shows("@/data1/web1/vdb-" THIRD ".qcow2", "qcow2", 3));
 	CU_ASSERT(defines(answer, "/vda-" THIRD ".raw") && defines(answer, "/vdb-" THIRD ".qcow2"));
@@ -548,11 +551,11 @@ static void test_other_targets(void)
 	put("@/data1/web1/vda.raw", "today");
 	put("@/data2/web1/vdb.qcow2", "today");
 	PLAY(.line = "vm backup restore web1 --in-place --disk vda --plan",
-	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .err = "goes back",
-	     .not_err = "today");
+	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") }, .err = "will be rolled back",
+	     .not_err = "is now");
 	PLAY(.line = "vm backup restore web1 --in-place --disk vda --plan",
 	     .script = { CLUSTER(WEB1), ONLY("@/data1/new.qcow2"), MAY("vm-edit") },
-	     .err = "vda.raw then, and is @/data1/new.qcow2 today");
+	     .err = "vda.raw at the time of the backup, and is now @/data1/new.qcow2");
 
 	one = ANSWER(.line = "vm backup restore web1 --in-place --disk vda --yes --json",
 		     .script = { CLUSTER(WEB1), SWAPPED, MAY("vm-edit"), SWAPPED, EDITS(OK("{}")) },
@@ -564,17 +567,17 @@ static void test_other_targets(void)
 	both = ANSWER(.line = "vm backup restore web1 --in-place --yes --json",
 		      .script = { CLUSTER(WEB1), SWAPPED, MAY("vm-edit"), SWAPPED,
 				  EDITS(OK("{}")) },
-		      .err = "The disk vdb of the point is vda today");
+		      .err = "Disk vdb of the restore point is now attached as vda");
 	CU_ASSERT(defines(both, "/data2/web1/vdb-" THIRD ".qcow2"));
 	CU_ASSERT(defines(both, "/data1/web1/vda-" THIRD "-2.raw"));
 	PLAY(.line = "vm backup restore web1 --in-place --disk vdb --plan",
 	     .script = { CLUSTER(WEB1), ONLY("@/data2/web1/vdb-" THIRD ".qcow2"), MAY("vm-edit") },
-	     .err = "The disk vdb of the point is vda today");
+	     .err = "Disk vdb of the restore point is now attached as vda");
 
 	back = ANSWER(.line = "vm backup restore web1 --in-place --disk vda --yes --json",
 		      .script = { CLUSTER(WEB1), ONLY("@/data2/web1/vdb.qcow2"), MAY("vm-edit"),
 				  ONLY("@/data2/web1/vdb.qcow2"), EDITS(OK("{}")) },
-		      .err = "comes back as vdc", .not_err = "until you delete");
+		      .err = "will be restored as vdc", .not_err = "until you delete");
 	CU_ASSERT(defines(back, "/data2/web1/vdb.qcow2") && defines(back, "/vda-" THIRD ".raw"));
 }
 
@@ -629,12 +632,12 @@ static void test_unknown_outcome(void)
 	PLAY(.line = "vm backup restore web1 --in-place --yes",
 	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
 			 EDITS(NO("unknown-outcome", "nobody knows")) },
-	     .exit = 6, .err = "stays, for the cluster may use it");
+	     .exit = 6, .err = "was kept, because the cluster may be using it");
 	CU_ASSERT(shows("@/data1/web1/vda-" THIRD ".raw", "raw", 3));
 	PLAY(.line = "vm backup restore web1 --in-place --yes",
 	     .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit"), IS_OFF,
 			 EDITS(NO("unknown-outcome", "nobody knows")) },
-	     .exit = 6, .err = "the TPM is not restored, and the disks may be");
+	     .exit = 6, .err = "the disks may have been restored, but the TPM state was not");
 }
 
 /* The second volume's copy is interrupted, when the first one has its files already. */
@@ -663,9 +666,10 @@ static void test_damage(void)
 	damage(HOME "/" SECOND "/vda.qcow2");
 	PLAY(.line = "vm backup restore web1 --as old", .script = { CLUSTER(WEB1), MAY("vm-add") },
 	     .exit = 1,
-	     .err = "vda.qcow2 of " SECOND " is damaged, and " THIRD " needs it; the newest good "
-		    "point is " FIRST);
-	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1, .err = "good point is");
+	     .err = "vda.qcow2 of " SECOND " is damaged, and " THIRD " depends on it; the newest "
+		    "intact restore point is " FIRST);
+	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1,
+	     .err = "intact restore point is");
 	PLAY(.line = "vm backup list --from " HOME, .out = "vda of " SECOND ", which is damaged");
 	put(HOME "/" FIRST "/" BACKUP_DEFINITION, "<domain");
 	PLAY(.line = "vm backup restore web1 " FIRST, .script = { CLUSTER("") }, .exit = 1,
@@ -685,13 +689,13 @@ static void test_forged(void)
 	forge(HOME "/" THIRD);
 	answer = ANSWER(.line = "vm backup restore web1 --plan --json",
 			.script = { CLUSTER(""), MAY("vm-add"), MAY("vm-add") },
-			.err = "(vdc) is left out: it lies on no volume");
+			.err = "(vdc) is left out: it is not on a volume");
 	CU_ASSERT(defines(answer, "vdb") && !defines(answer, "secret"));
 	CU_ASSERT_EQUAL(run("qemu-img", "rebase", "-u", "-b", "@/secret", "-F", "raw",
 			    HOME "/" FIRST "/vda.qcow2", NULL), 0);
 	forge(HOME "/" FIRST);
 	PLAY(.line = "vm backup restore --from " HOME TO_FILE, .exit = 1,
-	     .err = "names other files");
+	     .err = "refers to unexpected files");
 	CU_ASSERT(nothing_was_left());
 }
 
@@ -702,15 +706,17 @@ static void test_forged(void)
 static void test_remove(void)
 {
 	static const struct scene harmless[] = {
-		{ .line = "vm backup remove web1" FROM, .exit = 2, .err = "a point or --all" },
+		{ .line = "vm backup remove web1" FROM, .exit = 2,
+		  .err = "a restore point or --all" },
 		{ .line = "vm backup remove web1 2026 --all" FROM, .exit = 2, .err = "either" },
-		{ .line = "vm backup remove web1 2026 --yes" FROM, .exit = 2, .err = "3 points" },
+		{ .line = "vm backup remove web1 2026 --yes" FROM, .exit = 2,
+		  .err = "3 restore points" },
 		{ .line = "vm backup remove web1 " FIRST FROM, .exit = 1, .err = "--yes" },
 		{ .line = "vm backup remove web1 --all" FROM, .exit = 1, .err = "--yes" },
 		{ .line = "vm backup remove web1 --all --yes --from " HOME "/" FIRST, .exit = 2,
-		  .err = "--from is one point" },
+		  .err = "--from names a single restore point" },
 		{ .line = "vm backup remove web1 " FIRST " --plan --json" FROM, .out = FIRST,
-		  .err = SECOND " will first get the data that it needs" },
+		  .err = SECOND " depends on will be merged into it first" },
 	};
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int lock = -1;
@@ -729,12 +735,13 @@ static void test_remove(void)
 	     .script = { VOLUMES, ASKS("vms", "[" WEB1 "]"),
 			 { "{\"do\":\"vm-backup\",\"removed\":true,\"point\":\"" SECOND "\"}",
 			   { NO("stale", "not the last") } } },
-	     .err = SECOND " of web1 is removed");
+	     .err = SECOND " of web1 was removed");
 	CU_ASSERT_EQUAL(count(HOME "/*"), 2);
 	PLAY(.line = "vm backup restore web1" FROM TO_FILE, .err = "is restored from " THIRD);
 	CU_ASSERT(shows("@/data1/disk", "raw", 3));
 	put(HOME "/" THIRD "/" BACKUP_RECORD, "{");
-	PLAY(.line = "vm backup remove web1 --all --yes" FROM, .err = "No backup of web1 is left");
+	PLAY(.line = "vm backup remove web1 --all --yes" FROM,
+	     .err = "No backup of web1 will be left");
 	CU_ASSERT_EQUAL(count(HOME "/*"), 0);
 	argv_free(&texts);
 }
@@ -750,10 +757,10 @@ static void test_empty_store(void)
 	set_up();
 	CU_ASSERT_EQUAL(run("mkdir", "@/new", NULL), 0);
 	PLAY(.line = "vm backup verify --due", .script = { MISSES_POINT("false") }, .exit = 1,
-	     .err = "is not verified");
+	     .err = "was not verified");
 	CU_ASSERT_EQUAL(run("rm", "-r", HOME, NULL), 0);
 	PLAY(.line = "vm backup verify --due", .script = { MISSES_POINT("true") }, .exit = 1,
-	     .err = "is not verified");
+	     .err = "was not verified");
 }
 
 /* ---- after cluster restore ---- */
@@ -785,7 +792,7 @@ static void test_all_interrupted(void)
 			 ASKS("vms", "[" WEB1_WAITS "," WAITS("db", OTHER_UUID, AFTER, LOST) "]"),
 			 CLUSTER(WEB1_WAITS), OWN_RECORD, MAY("vm-edit"),
 			 EDITS(NO("unknown-outcome", "nobody knows")), TABLE },
-	     .exit = 6, .out = "db    skipped", .err = "stays");
+	     .exit = 6, .out = "db    skipped", .err = "was kept");
 	CU_ASSERT_EQUAL(count("@/data1/web1/vda.raw"), 0);
 	CU_ASSERT_EQUAL_FATAL(glob(here("@/data1/web1/vda*"), 0, NULL, &left), 0);
 	CU_ASSERT(shows(left.gl_pathv[0], "raw", 3));
@@ -797,7 +804,7 @@ static void test_all_interrupted(void)
 	PLAY(.line = ALL,
 	     .script = { STATUS(BEFORE, AFTER), { "{\"do\":\"vms\"}", { vms } }, VOLUMES,
 			 ASKS("nodes", "[]"), { "{\"do\":\"vms\"}", { vms } }, MANAGES, TABLE },
-	     .out = "web1  restored", .err = "from an interrupted restore");
+	     .out = "web1  restored", .err = "already copied by an interrupted restore");
 	CU_ASSERT_EQUAL(count("@/data1/web1/vda*"), 1);
 
 	/* It was not. */
@@ -823,7 +830,7 @@ static void test_what_is_left(void)
 	     .err = "vda: @/data1/web1/vda-");
 	PLAY(.line = "vm backup restore web1",
 	     .script = { CLUSTER(BUILT_ON("@/data1/web1/old.raw")) }, .exit = 1,
-	     .err = "give vda the image @/data1/web1/old.raw");
+	     .err = "point vda to the image @/data1/web1/old.raw");
 }
 
 #define ARCHIVE_OF(cluster) "@/store/cluster-" cluster "-" GENID "/2026-12-20T060000-1.cluster"
@@ -835,7 +842,7 @@ static void test_all_of_others(void)
 	     .script = { STATUS("1", BEFORE),
 			 ASKS("vms", "[" WAITS("db", OTHER_UUID, BEFORE, LOST) ","
 				     WAITS("web1", UUID, BEFORE, LOST) "]") },
-	     .exit = 1, .err = "another cluster runs it");
+	     .exit = 1, .err = "another cluster is running it");
 	PLAY(.line = ALL, .script = { STATUS("1", BEFORE), ASKS("vms", "[]"), TABLE },
 	     .out = "backed up after this cluster was restored");
 	CU_ASSERT_EQUAL(run("install", "-D", "/dev/null", ARCHIVE_OF("demo"), NULL), 0);
@@ -845,7 +852,7 @@ static void test_all_of_others(void)
 	     .out = "web1  planned", .err = THIRD);
 	CU_ASSERT_EQUAL(run("install", "-D", "/dev/null", ARCHIVE_OF("demo-2"), NULL), 0);
 	PLAY(.line = ALL, .script = { STATUS(BEFORE, AFTER), ASKS("vms", "[]"), TABLE },
-	     .out = "another cluster that uses this store");
+	     .out = "another cluster that uses this backup store");
 	CU_ASSERT(nothing_was_left());
 	argv_free(&texts);
 }

@@ -56,7 +56,7 @@ static void test_edit(void)
 			    { "{\"do\":\"dumpxml\"}", { OK("{\"xml\":\"1\"}") } },
 			    { "{\"do\":\"vm-edit\",\"plan\":true}",
 			      { OK("{\"op\":0,\"text\":\"nothing is against it\"}") } } },
-		.err = "nothing is against it\nYour text is kept in ",
+		.err = "nothing is against it\nYour edits are saved in ",
 	};
 	static const struct scene refused = {
 		.line = "vm edit web1",
@@ -64,7 +64,7 @@ static void test_edit(void)
 			    { "{\"do\":\"dumpxml\"}", { OK("{\"xml\":\"1\"}") } },
 			    { "{\"do\":\"vm-edit\"}", { NO("invalid", "not so") } } },
 		.exit = 1,
-		.err = "Your text is kept in ",
+		.err = "Your edits are saved in ",
 	};
 	static const struct scene unchanged = {
 		.line = "vm edit web1",
@@ -83,7 +83,7 @@ static void test_edit(void)
 		.script = { { "{\"do\":\"vm\"}", { OK(DIGEST) } },
 			    { "{\"do\":\"dumpxml\"}", { OK("{\"xml\":\"<b/>\"}") } } },
 		.exit = 1,
-		.err = "clusterctl: the editor (false) ended with an error\n",
+		.err = "clusterctl: the editor (false) exited with an error\n",
 	};
 	static const struct scene not_run = {
 		.line = "vm edit web1",
@@ -115,19 +115,19 @@ static void test_edit(void)
 			      { OK("{\"xml\":\"<domain id='1'><features>"
 				   "<hyperv mode='passthrough'/></features></domain>\"}") } },
 			    { "{\"do\":\"vm-edit\"}", { OK("{\"op\":0}") } } },
-		.err = "Warning: QEMU neither migrates nor saves a guest with <hyperv",
+		.err = "Warning: QEMU cannot migrate or save a guest with <hyperv",
 	};
 	static const struct scene interrupted = {
 		.line = "vm edit web1",
 		.script = { { "{\"do\":\"vm\"}", { OK(DIGEST) } },
 			    { "{\"do\":\"dumpxml\"}", { OK("{\"xml\":\"<b/>\"}") } } },
 		.exit = 1,
-		.err = "Your text is kept in ",
+		.err = "Your edits are saved in ",
 	};
 	static const struct scene no_terminal = {
 		.line = "vm edit web1",
 		.exit = 2,
-		.err = "the editor (/usr/bin/vim) needs a terminal, and there is none",
+		.err = "the editor (/usr/bin/vim) needs a terminal; in a script",
 	};
 	_cleanup_(freep) char *files = NULL, *killer = NULL;
 

@@ -28,7 +28,7 @@ static void test_size(void)
 		{ .line = "vm set web1 vcpus=99",
 		  .script = { { "{\"do\":\"nodes\"}", { OK("[{\"facts\":{\"cpus\":2}}]") } },
 			      { "{\"do\":\"vm-size\",\"vcpus\":99}", SAYS("so it is") } },
-		  .err = "Warning: no node has more than 2 processors: with 99" },
+		  .err = "Warning: no node has more than 2 CPUs, so 99" },
 		{ .line = "vm set web1 owners=all",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(NODES) } },
 			      { "{\"command\":{\"vm_set\":{\"changes\":[{\"key\":\"owners\","
@@ -41,12 +41,16 @@ static void test_size(void)
 		  .err = "so it is\n" },
 		{ .line = "vm set web1 owners=n1 n2",
 		  .exit = 2,
-		  .err = "separate several with commas, without blanks: owners=n1,n2\n" },
-		{ .line = "vm set web1 memory=4096", .exit = 1, .err = "memory is like 4G, or" },
+		  .err = "separate values with commas, without spaces: owners=n1,n2\n" },
+		{ .line = "vm set web1 memory=4096", .exit = 1,
+		  .err = "memory must look like 4G, or" },
 		{ .line = "vm set web1 memory=4G/1G", .exit = 1, .err = "not '4G/1G'" },
-		{ .line = "vm set web1 vcpus=0", .exit = 1, .err = "vcpus is like 2, or 2/8" },
-		{ .line = "vm set web1 memory=4G ha=no", .exit = 2, .err = "of their own" },
-		{ .line = "vm set web1 ha=no --next-start", .exit = 2, .err = "hold at once" },
+		{ .line = "vm set web1 vcpus=0", .exit = 1,
+		  .err = "vcpus must look like 2, or 2/8" },
+		{ .line = "vm set web1 memory=4G ha=no", .exit = 2,
+		  .err = "in a separate command" },
+		{ .line = "vm set web1 ha=no --next-start", .exit = 2,
+		  .err = "take effect immediately" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -115,9 +119,11 @@ static void test_files(void)
 	again = mem_printf("vm disk add web1 %s --size 1G", raw);
 	odd = mem_printf("vm disk add web1 %s --format raw", raw);
 	write_file(raw, "QFI\xfb....");
-	fake_daemon_play(&(struct scene){ .line = qcow2, .exit = 2, .err = "like a qcow2 image" });
-	fake_daemon_play(&(struct scene){ .line = none, .exit = 1, .err = "--size 20G makes it" });
-	fake_daemon_play(&(struct scene){ .line = again, .exit = 1, .err = "is there already" });
+	fake_daemon_play(&(struct scene){ .line = qcow2, .exit = 2, .err = "looks like qcow2" });
+	fake_daemon_play(&(struct scene){ .line = none, .exit = 1,
+					  .err = "to create it, specify a size, such as --size "
+						 "20G" });
+	fake_daemon_play(&(struct scene){ .line = again, .exit = 1, .err = "already exists" });
 	fake_daemon_play(&(struct scene){
 		.line = odd,
 		.script = { { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
@@ -149,7 +155,7 @@ static void test_made(void)
 		.script = { { "{\"do\":\"vm-disk-add\"}", { HANG_UP } },
 			    { "{\"do\":\"vm-disk-add\"}", { NO("no-quorum", "no quorum") } } },
 		.exit = EXIT_UNKNOWN,
-		.err = "whether the change was made is not known" });
+		.err = "the change may or may not have been made" });
 	CU_ASSERT_EQUAL(access(path, F_OK), 0);
 	unlink(path);
 	fake_daemon_play(&(struct scene){

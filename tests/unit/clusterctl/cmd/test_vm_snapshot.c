@@ -18,19 +18,21 @@ static void test_sql_server(void)
 {
 	static const struct scene scenes[] = {
 		{ .line = "vm snapshot add web1 s", .script = { IS("running", MARKED), TAKES },
-		  .err = "Warning: SQL Server in web1 takes a freeze for a full backup" },
+		  .err = "Warning: SQL Server in web1 treats a freeze as a full backup" },
 		{ .line = "vm snapshot add web1 s --json",
 		  .script = { IS("running", "\"guest\":{\"os\":\"Windows Server 2022\"}"), TAKES },
 		  .out = "VssOption", .err = "--no-freeze" },
 		{ .line = "vm snapshot add web1 s",
 		  .script = { IS("running", "\"guest\":{\"os\":\"Debian\"}"), TAKES },
-		  .err = "is taken", .not_err = "SQL" },
+		  .err = "was created", .not_err = "SQL" },
 		{ .line = "vm snapshot add web1 s --no-freeze",
-		  .script = { IS("running", MARKED), TAKES }, .err = "is taken", .not_err = "SQL" },
+		  .script = { IS("running", MARKED), TAKES },
+		  .err = "was created", .not_err = "SQL" },
 		{ .line = "vm snapshot add web1 s --memory",
-		  .script = { IS("running", MARKED), TAKES }, .err = "is taken", .not_err = "SQL" },
+		  .script = { IS("running", MARKED), TAKES },
+		  .err = "was created", .not_err = "SQL" },
 		{ .line = "vm snapshot add web1 s", .script = { IS("stopped", MARKED), TAKES },
-		  .err = "is taken", .not_err = "SQL" },
+		  .err = "was created", .not_err = "SQL" },
 		{ .line = "vm snapshot add web1 s",
 		  .script = { IS("running", MARKED),
 			      { "{\"do\":\"vm-snapshot-add\"}", { NO("busy", "it is busy") } } },
@@ -57,25 +59,26 @@ static void test_plans(void)
 	static const struct scene scenes[] = {
 		{ .line = "vm snapshot add web1 s --plan",
 		  .script = { IS("running", TWO), PLANS("add") },
-		  .err = "vda: /no/c (its size is not known here) stays", .not_err = "sda" },
+		  .err = "vda: /no/c (size unknown on this node) stays", .not_err = "sda" },
 		{ .line = "vm snapshot add web1 s --plan --memory --json",
 		  .script = { IS("running", TWO), PLANS("add") },
 		  .out = "up to about 2 GiB", .err = "is paused", .not_err = "frozen" },
 		{ .line = "vm snapshot remove web1 old --plan",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "is merged into /proc/uptime, which may grow by as much, and is deleted.\n"
-			 "The guest runs on, and is not paused.\n/proc/version (0 B) is deleted" },
+		  .err = "is merged into /proc/uptime (which may grow by that amount) and then "
+			 "deleted.\n"
+			 "The guest keeps running and is not paused.\n"
+			 "/proc/version (0 B) is deleted" },
 		{ .line = "vm snapshot remove web1 new --plan",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "paused for a moment", .not_err = "/proc/uptime" },
+		  .err = "paused briefly", .not_err = "/proc/uptime" },
 		{ .line = "vm snapshot remove web1 new --plan --forget",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "/no/m (its size is not known here) is deleted", .not_err = "/no/c" },
+		  .err = "/no/m (size unknown on this node) is deleted", .not_err = "/no/c" },
 		{ .line = "vm snapshot revert web1 old --plan --stop --json",
 		  .script = { IS("running", TWO), PLANS("revert") },
 		  .out = "every newer snapshot: new",
-		  .err = "/no/c (its size is not known here) is deleted: what was written "
-			 "after new",
+		  .err = "/no/c (size unknown on this node) is deleted: the data written after new",
 		  .not_err = "/proc/version" },
 	};
 
@@ -116,12 +119,13 @@ static void test_holds(void)
 		{ WITH("\"state\":\"ready\"") "}", "[]" },
 		{ WITH("\"state\":\"making\"") "}", "s is being taken" },
 		{ WITH("\"state\":\"making\"") ",\"parked\":true}", "cannot be started until" },
-		{ WITH("\"state\":\"merging\"") ",\"action\":\"snapshot\"}", "vm cancel t ends" },
+		{ WITH("\"state\":\"merging\"") ",\"action\":\"snapshot\"}",
+		  "To cancel the merge, run clusterctl vm cancel t" },
 		{ WITH("\"state\":\"merging\"") "}", "vm snapshot remove t s" },
 		{ WITH("\"state\":\"merging\",\"stalled\":true,\"text\":\"no room\"") "}",
-		  "removal of its snapshot s is stalled: no room" },
+		  "removal of snapshot s has stalled: no room" },
 		{ WITH("\"state\":\"switching\",\"stalled\":true") "}", "stopped and started" },
-		{ TEMPLATE("/base"), "built on them: thin\"" },
+		{ TEMPLATE("/base"), "depend on them: thin\"" },
 		{ TEMPLATE("/other"), "template=no" },
 	};
 	json_t *vms = json_loads("[{\"name\":\"full\"},{\"name\":\"thin\",\"essence\":"

@@ -117,34 +117,38 @@ static bool has_tools(void)
 static void test_usage(void)
 {
 	static const struct scene scenes[] = {
-		{ .line = "vm import", .exit = 2, .err = "say what to import" },
+		{ .line = "vm import", .exit = 2, .err = "specify what to import" },
 		{ .line = "vm import a.vmdk --copy-disks data1",
 		  .exit = 2,
-		  .err = "--copy-disks is not for this: disk images go to --volume" },
+		  .err = "--copy-disks does not apply to this import: use --volume to choose where "
+			 "disk images are copied" },
 		{ .line = "vm import - --volume data1",
 		  .exit = 2,
-		  .err = "--volume is not for this: --copy-disks VOLUME copies" },
+		  .err = "--volume does not apply to this import: use --copy-disks VOLUME to "
+			 "copy" },
 		{ .line = "vm import --from n1 web1 --name web2",
 		  .exit = 2,
-		  .err = "--name is not for this: a domain of a node keeps its name" },
+		  .err = "--name does not apply to this import: a domain imported from a node "
+			 "keeps its name" },
 		{ .line = "vm import --from n1 web1 --memory 4G",
 		  .exit = 2,
-		  .err = "--memory is not for this: a domain of a node stays as it is" },
+		  .err = "--memory does not apply to this import: a domain on a node is imported "
+			 "unchanged" },
 		{ .line = "vm import a.vmdk --set ha=perhaps",
 		  .exit = 1,
 		  .err = "ha is yes or no" },
 		{ .line = "vm import -",
 		  .exit = 1,
 		  .input = "<!DOCTYPE html><title>404</title>",
-		  .err = "a web page, as a server sends it in place of a file" },
+		  .err = "a web page, which a server may have sent instead of the file" },
 		{ .line = "vm import -",
 		  .exit = 1,
 		  .input = "SHA256 (web1.qcow2) = 0123",
-		  .err = "it is text and no disk: \"SHA256 (web1.qcow2) = 0123\"" },
+		  .err = "it is a text file, not a disk image: \"SHA256 (web1.qcow2) = 0123\"" },
 		{ .line = "vm import - x.vmdk",
 		  .exit = 2,
 		  .input = XML(""),
-		  .err = "is imported by itself" },
+		  .err = "import it without other files" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -175,16 +179,17 @@ static void test_bad_values(void)
 		const char *err;
 		const char *asks; /* for what may have been meant */
 	} cases[] = {
-		{ "vm import /dev/zero", 2, "do not say what the VM is called" },
+		{ "vm import /dev/zero", 2, "do not contain a VM name" },
 		{ "vm import wbe1.xml", 1, "wbe1.xml: No such file" },
-		{ "vm import x --name ../x", 1, "the name '../x' is not good here" },
-		{ "vm import x --name x --memory much", 2, "--memory is a size like 4G" },
-		{ "vm import x --name x --vcpus 0", 2, "--vcpus is a number from 1 on" },
-		{ "vm import x --name x --format vhdx", 2, "--format is raw or qcow2" },
-		{ "vm import x --name x --firmware efi", 2, "--firmware is uefi or bios" },
-		{ "vm import x --name x --bus ide", 2, "--bus is sata or virtio" },
+		{ "vm import x --name ../x", 1, "'../x' is not a valid VM name" },
+		{ "vm import x --name x --memory much", 2, "--memory must be a size like 4G" },
+		{ "vm import x --name x --vcpus 0", 2, "--vcpus must be a positive number" },
+		{ "vm import x --name x --format vhdx", 2, "--format must be raw or qcow2" },
+		{ "vm import x --name x --firmware efi", 2, "--firmware must be uefi or bios" },
+		{ "vm import x --name x --bus ide", 2, "--bus must be sata or virtio" },
 		{ "vm import x --name x --network br7", 1, "no node has a bridge 'br7'" },
-		{ "vm import x --name x --volume data2", 3, "no volume 'data2'; there is data1",
+		{ "vm import x --name x --volume data2", 3,
+		  "no volume 'data2'; available volumes: data1",
 		  ASK("volumes") },
 		{ "vm import /nonexistent/x --name x", 1, "/nonexistent/x: No such file" },
 		{ "vm import --from n7", 3, "there is no node 'n7'", ASK("nodes") },
@@ -222,10 +227,9 @@ static void test_definition(void)
 		 "<domain type='kvm'><name>Home Assistant (2)</name>"
 		 "<memory>9999</memory><os><type>hvm</type></os></domain>",
 		 0, "<name>Home-Assistant-2</name>",
-		 "is called Home-Assistant-2, or what --name says", NULL);
+		 "is named Home-Assistant-2; use --name to choose", NULL);
 	scenario("vm import - --name a,b --print", XML(""), 1, NULL,
-		 "a letter or digit first: --name "
-		 "a-b",
+		 "starting with a letter or digit, as in --name a-b",
 		 NULL);
 }
 
@@ -244,19 +248,20 @@ static void test_stray_disks(void)
 
 	set_up();
 	scenario("vm import -", disks, 1, NULL,
-		 "on no volume of the cluster lies vda (/other/a.raw), vdb (/other/b.raw): "
-		 "--copy-disks VOLUME",
+		 "not on a cluster volume: vda (/other/a.raw), vdb (/other/b.raw). If they are on "
+		 "this node, copy them with --copy-disks VOLUME",
 		 NULL);
 	scenario("vm import - --copy-disks data1", disks, 1, NULL, "/other/a.raw: No such file",
 		 NULL);
 	scenario("vm import - --copy-disks data1", traversal, 1, NULL,
-		 "would get a copy: /etc/hostname (../../x)\nNothing was changed: --yes", NULL);
+		 "would get a copy of them: /etc/hostname (../../x)\n"
+		 "Nothing was changed: use --yes", NULL);
 	scenario("vm import - --copy-disks data1 --yes", traversal, 1, NULL,
 		 "its target must be a name", NULL);
 	scenario("vm import - --copy-disks data1", stick, 1, NULL, "/run/media/a.raw: No such",
 		 NULL);
 	scenario("vm import - --copy-disks data1", pool, 1, NULL,
-		 "vda (in a storage pool of that host): write its path", NULL);
+		 "vda (in a storage pool of the source host): put the disk's path", NULL);
 	CU_ASSERT_EQUAL(count_in("."), 0);
 }
 
@@ -287,11 +292,13 @@ static void test_known_images(void)
 
 		CU_ASSERT_EQUAL(run("sh", "-c", cases[i].make, path, volume, NULL), 0);
 		scenario("vm import - --copy-disks data1", xml, 1, NULL,
-			 cases[i].is_known ? "there is a VM 'shop'" : "Nothing was changed: --yes",
+			 cases[i].is_known ? "a VM named 'shop' already exists"
+					   : "Nothing was changed: use "
+			 "--yes",
 			 cases[i].is_known ? taken : NULL);
 		if (!cases[i].is_known)
 			scenario("vm import - --copy-disks data1 --print", xml, 0, "<disk",
-				 "may not be its own", NULL);
+				 "may not belong to the VM", NULL);
 		CU_ASSERT_EQUAL(run("rm", "-f", path, other, NULL), 0);
 	}
 }
@@ -334,7 +341,7 @@ static void test_copy_as_backing_file(void)
 			 "</disk></devices></domain>", vars, volume, volume);
 	CU_ASSERT_EQUAL(truncate(vars, IMPORT_VARIABLES_OF_4M), 0);
 	scenario("vm import - --copy-disks data1 --print", xml, 0, "a.qcow2",
-		 "--trust keeps them:\n- <backingStore>", NULL);
+		 "keep them with --trust:\n- <backingStore>", NULL);
 }
 
 /* A loop device, which nothing holds; NULL if there can be none here. */
@@ -364,9 +371,11 @@ static void test_devices(void)
 		return;
 	}
 	xml = mem_printf(form, device);
-	scenario("vm import - --copy-disks data1", xml, 1, NULL, "It names files of this machine",
+	scenario("vm import - --copy-disks data1", xml, 1, NULL,
+		 "The definition refers to files on this machine",
 		 NULL);
-	scenario("vm import - --copy-disks data1 --yes", xml, 1, NULL, "there is a VM 'shop'",
+	scenario("vm import - --copy-disks data1 --yes", xml, 1, NULL,
+		 "a VM named 'shop' already exists",
 		 taken);
 	CU_ASSERT_EQUAL(run("losetup", "-d", device, NULL), 0);
 }
@@ -386,18 +395,20 @@ static void test_firmware(void)
 	here = mem_printf(form, vars, vars);
 	away = mem_printf(form, "/other/code.fd", vars);
 	place = mem_printf("<nvram>%s/shop/nvram.raw</nvram>", volume);
-	scenario("vm import - --print", here, 1, NULL, "--copy-disks VOLUME puts them there", NULL);
+	scenario("vm import - --print", here, 1, NULL,
+		 "--copy-disks VOLUME to put them on one", NULL);
 	scenario("vm import - --copy-disks data1 --print", here, 0, place, "nvram: ", NULL);
 	scenario("vm import - --copy-disks data1", here, 1, NULL, "(nvram)\nNothing was changed",
 		 NULL);
 	scenario("vm import - --copy-disks data1 --print", here, 0, "<os firmware=\"efi\">",
-		 "it gets the UEFI firmware of each node", NULL);
+		 "the VM uses each node's own UEFI firmware", NULL);
 	scenario("vm import - --copy-disks data1 --print --trust", here, 0,
 		 "<loader type=\"pflash\">", "nvram: ", NULL);
-	scenario("vm import - --copy-disks data1 --print", away, 0, place, "stay on that host",
+	scenario("vm import - --copy-disks data1 --print", away, 0, place,
+		 "stay on the source host",
 		 NULL);
 	scenario("vm import - --copy-disks data1 --print", away, 0, "<os firmware=\"efi\">",
-		 "stay on that host", NULL);
+		 "stay on the source host", NULL);
 }
 
 /* Left to libvirt, the firmware is the 4 MB build, to which no variables of the 2 MB build fit. */
@@ -414,7 +425,7 @@ static void test_firmware_unnamed(void)
 			 vars);
 	CU_ASSERT_EQUAL(run("truncate", "-s", "128K", vars, NULL), 0);
 	scenario("vm import - --copy-disks data1 --print", xml, 0, "<os firmware=",
-		 "stay on that host", NULL);
+		 "stay on the source host", NULL);
 	CU_ASSERT_EQUAL(run("truncate", "-s", "528K", vars, NULL), 0);
 	scenario("vm import - --copy-disks data1 --print", xml, 0, "<os firmware=", "nvram: ",
 		 NULL);
@@ -438,20 +449,21 @@ static void test_programs(void)
 	set_up();
 	uefi = mem_printf(xml, volume);
 	nodes = OK(NODE_WITH(""));
-	scenario("vm import -", uefi, 1, NULL, "no node has firmware for that: apt install ovmf",
+	scenario("vm import -", uefi, 1, NULL, "no node has UEFI firmware: run apt install ovmf",
 		 NULL);
 	scenario("vm import - --print", uefi, 0, "firmware=\"efi\"", "", NULL);
 	scenario("vm import - --stopped --name firm", uefi, 0, NULL,
-		 "Warning: it boots by UEFI, and no node has firmware for that", uefi_is_added);
+		 "Warning: the VM boots with UEFI, but no node has UEFI firmware", uefi_is_added);
 	nodes = OK("[{\"id\":1,\"name\":\"n1\",\"facts\":{\"uefi\":true}},"
 		   "{\"id\":2,\"name\":\"n2\",\"facts\":{\"kvm\":true}}]");
 	scenario("vm import - --stopped --name firm", uefi, 0, NULL,
-		 "there is no firmware for that on n2", uefi_is_added);
+		 "there is no UEFI firmware on n2", uefi_is_added);
 	nodes = OK(NODE);
 	scenario("vm import -",
 		 "<domain type='kvm'><name>shop</name><os><type>hvm</type>"
 		 "<kernel>/nonexistent/vmlinuz</kernel></os></domain>",
-		 1, NULL, "it starts the kernel /nonexistent/vmlinuz of that host", NULL);
+		 1, NULL,
+		 "the VM boots the kernel /nonexistent/vmlinuz from the source host", NULL);
 	CU_ASSERT_FALSE(exists("shop"));
 }
 
@@ -500,7 +512,8 @@ static void test_networks(void)
 	set_up();
 	scenario("vm import - --print", there, 0, "52:54:00:6b:3c:58=42", "stays in VLAN 42",
 		 no_vms);
-	scenario("vm import - --print", other, 0, "52:54:00:6b:3c:58=42", "filters VLANs on no",
+	scenario("vm import - --print", other, 0, "52:54:00:6b:3c:58=42",
+		 "VLAN filtering is not enabled for",
 		 no_vms);
 	scenario("vm import - --print --network br0", other, 0, "52:54:00:6b:3c:58=42", "", no_vms);
 	scenario("vm import - --print --network br0", two, 0, "=7\"", "such as 'dmz' and 'lan'",
@@ -509,9 +522,9 @@ static void test_networks(void)
 	scenario("vm import - --print --network br0", two, 0, "<source bridge=\"br0\"/>",
 		 "<tag id='9'/></vlan> of <interface> is left out", no_vms);
 	scenario("vm import - --print --trust", direct, 0, "<source dev=\"bond1\"",
-		 "hangs on bond1, as that host calls one of its own", NULL);
+		 "is attached to bond1, a name specific to the source host", NULL);
 	scenario("vm import - --print", direct, 0, "<devices/>",
-		 "--trust keeps them:\n- <interface type='direct'><source dev='bond1'", NULL);
+		 "keep them with --trust:\n- <interface type='direct'><source dev='bond1'", NULL);
 }
 
 /* A file on a volume may be read, unless it is another VM's or the cluster's. */
@@ -554,7 +567,7 @@ static void test_files_of_others(void)
 #define ON(file, base, format)                                                                     \
 	"qemu-img create -q -f qcow2 -u -b " base " -F " format " " file " 1M;"
 #define WITH_DATA(data) "qemu-img create -q -f qcow2 -o data_file=" data " a 1M;"
-#define NOT_ITS "which is not on a volume for VMs, or is another disk's"
+#define NOT_ITS "which is not on a volume for VMs, or belongs to another disk"
 
 /* @ stands for the volume. The caller frees it. */
 static char *on_volume(const char *text)
@@ -593,12 +606,12 @@ static void test_files_in_headers(void)
 		  IMAGE("qcow2", "a", "<backingStore><format type='qcow2'/><source file='@/in/b'/>"
 				      "</backingStore>"), NOT_ITS },
 		{ ON("a", "json:{\\\"driver\\\":\\\"null-co\\\"}", "raw"), IMAGE("qcow2", "a", ""),
-		  "is no plain path" },
-		{ ON("a", "file:$0", "raw"), IMAGE("qcow2", "a", ""), "is no plain path" },
+		  "is not a plain path" },
+		{ ON("a", "file:$0", "raw"), IMAGE("qcow2", "a", ""), "is not a plain path" },
 		{ ON("a", "b", "qcow2") ON("b", "a", "qcow2"), IMAGE("qcow2", "a", ""),
 		  "more than 64 images" },
 		{ WITH_DATA("$0"), IMAGE("qcow2", "a", ""), NOT_ITS },
-		{ WITH_DATA("d"), IMAGE("qcow2", "a", ""), "has no absolute path" },
+		{ WITH_DATA("d"), IMAGE("qcow2", "a", ""), "is not absolute" },
 		{ WITH_DATA("@/in/d") "ln -f a d", IMAGE("qcow2", "a", ""), "rewrite the header" },
 		{ ON("a", "b", "qcow2") "qemu-img create -q -f qcow2 b 1M",
 		  IMAGE("qcow2", "a", "") IMAGE("raw", "b", ""), "rewrite the header" },
@@ -649,13 +662,13 @@ static void test_secrets_and_servers(void)
 		{ ON_SERVER("raw", "protocol='iscsi'", NAS) },
 		{ ON_SERVER("raw", "protocol='rbd'",
 			    NAS "<auth username='u'><secret type='ceph' usage='s'/></auth>"),
-		  "its disk vda is refused: it uses libvirt's secret s for rbd://nas/a/b" },
+		  "its disk vda is refused: it uses the libvirt secret s for rbd://nas/a/b" },
 		{ ON_SERVER("raw", "protocol='nbd'",
 			    NAS "<encryption format='luks'><secret uuid='s'/></encryption>"),
-		  "secret s, which may be another VM's" },
+		  "secret s, which may belong to another VM" },
 		{ XML("<tpm><backend type='emulator'><encryption secret='s'/></backend></tpm>"),
 		  "its TPM is refused" },
-		{ ON_SERVER("qcow2", "protocol='nbd'", NAS), "the image's header names" },
+		{ ON_SERVER("qcow2", "protocol='nbd'", NAS), "the image's header refers to" },
 		{ ON_SERVER("raw", "protocol='nbd' tls='yes'", NAS), "its own TLS certificate" },
 		{ ON_SERVER("raw", "protocol='nfs'", NAS), "its own access rights" },
 		{ ON_SERVER("raw", "protocol='nbd'", "<host name='n1.lan'/>"), "is a node" },
@@ -685,7 +698,7 @@ static void test_unattached_disk(void)
 	heir = mem_printf(OK("[{\"name\":\"in\",\"essence\":{\"disks\":["
 			     "{\"source\":\"%s/in@2/a\"}]}}]"), volume);
 	CU_ASSERT_EQUAL(run("sh", "-ec", "mkdir $0/in; touch $0/in/a", volume, NULL), 0);
-	scenario("vm import - --print", xml, 0, "<devices/>", "--trust keeps them:\n- <disk>",
+	scenario("vm import - --print", xml, 0, "<devices/>", "keep them with --trust:\n- <disk>",
 		 (struct exchange[]){ { ASK("vms"), { OK("[{\"name\":\"in\"}]") } }, { 0 } });
 	/* The VM that has the name today never had that directory. */
 	scenario("vm import - --print", xml, 0, "/in/a", "",
@@ -697,10 +710,12 @@ static void test_unattached_disk(void)
 static void test_bridges(void)
 {
 	set_up();
-	scenario("vm import x --name x --network br7", NULL, 1, NULL, "'br7'; there is br0", NULL);
+	scenario("vm import x --name x --network br7", NULL, 1, NULL,
+		 "'br7'; available bridges: br0", NULL);
 	nodes = OK("[{\"id\":1,\"name\":\"n1\",\"facts\":{\"bridges\":[\"virbr0\"]}}]");
 	scenario("vm import x --name x --network br0", NULL, 1, NULL,
-		 "nor another one for guests: first-cluster.md, A bridge for guests", NULL);
+		 "or any other bridge for guests. To create one, see 'A bridge for guests' in "
+		 "first-cluster.md", NULL);
 	nodes = OK(NODE);
 }
 
@@ -733,7 +748,8 @@ static void test_in_place(void)
 	CU_ASSERT_EQUAL(run("truncate", "-s", "1M", disk, NULL), 0);
 	CU_ASSERT_EQUAL(run("sh", "-c", "echo x >$0; truncate -s 528K $0", variables, NULL), 0);
 	scenario("vm import -", xml, 1, NULL, "OVMF_VARS_4M.fd (nvram)\nNothing was changed", NULL);
-	scenario("vm import - --yes", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that",
+	scenario("vm import - --yes", xml, 0, NULL,
+		 "/other/OVMF_CODE.fd is not installed here: the VM will use each node's",
 		 add);
 	CU_ASSERT_TRUE(exists("uefi/vda.raw"));
 	CU_ASSERT_TRUE(exists("uefi/nvram.raw"));
@@ -747,10 +763,11 @@ static void test_in_place(void)
 	free(xml);
 	variables = path_of("uefi/nvram.raw");
 	xml = mem_printf(form, variables, volume);
-	scenario("vm import -", xml, 0, NULL, "/other/OVMF_CODE.fd is not here: it gets that of",
+	scenario("vm import -", xml, 0, NULL,
+		 "/other/OVMF_CODE.fd is not installed here: the VM will use each node's",
 		 (struct exchange[]){ add[0], add[3], add[4], { 0 } });
 	CU_ASSERT_EQUAL(run("truncate", "-s", "128K", variables, NULL), 0);
-	scenario("vm import -", xml, 0, NULL, "choose the boot loader once", add);
+	scenario("vm import -", xml, 0, NULL, "select the boot loader once", add);
 	CU_ASSERT_EQUAL(count_in("uefi"), 3);
 }
 
@@ -801,7 +818,8 @@ static void test_archive(void)
 	CU_ASSERT_EQUAL(run("qemu-img", "compare", "-F", "raw", image, copy, NULL), 0);
 	/* Half of it, as a broken download leaves it. */
 	CU_ASSERT_EQUAL(run("truncate", "-s", "12K", ova, NULL), 0);
-	scenario(line, NULL, 1, NULL, "the archive is damaged or cut off: bring it again", NULL);
+	scenario(line, NULL, 1, NULL,
+		 "the archive is damaged or truncated: copy it from the source again", NULL);
 }
 
 #define OVF_OF(file)                                                                               \
@@ -840,7 +858,7 @@ static void test_other_files(void)
 	for (size_t i = 0; i < ARRAY_SIZE(makers); i++) {
 		prepare(makers[i]);
 		prepare("tar -cf o.ova o.ovf o.img");
-		import_brought("o.ova", "", 1, "takes data from another file", NULL);
+		import_brought("o.ova", "", 1, "reads data from another file", NULL);
 		import_brought("o.ovf", " --print", 0, "/private", NULL);
 	}
 	prepare("mv o.img mid.vmdk; qemu-img create -q -f qcow2 -u -b mid.vmdk -F vmdk o.img 1M");
@@ -876,20 +894,22 @@ static void test_snapshots(void)
 	write_text("s.ovf", OVF_OF("href='s.vmdk'"));
 	prepare("cp image.vmdk s.vmdk.000000000; cp image.vmdk s.vmdk.000000001;"
 		"tar -cf s.ova s.ovf s.vmdk.0*");
-	import_brought("s.ovf", "", 1, "its disk s.vmdk has snapshots: delete them there", NULL);
-	import_brought("s.ova", "", 1, "its disk s.vmdk has snapshots: delete them there", NULL);
+	import_brought("s.ovf", "", 1,
+		       "disk s.vmdk has snapshots: delete them on the source host", NULL);
+	import_brought("s.ova", "", 1,
+		       "disk s.vmdk has snapshots: delete them on the source host", NULL);
 	prepare("cat s.vmdk.0* >s.vmdk");
-	import_brought("s.ovf", "", 1, "its disk s.vmdk has snapshots", NULL);
+	import_brought("s.ovf", "", 1, "disk s.vmdk has snapshots", NULL);
 
 	write_text("c.ovf", OVF_OF("href='c.vmdk'"));
 	prepare("split -d -a 9 -b 64K image.vmdk c.vmdk.");
-	import_brought("c.ovf", "", 1, "is in several pieces: join them", NULL);
+	import_brought("c.ovf", "", 1, "is split into several files: join the files", NULL);
 	prepare("cat c.vmdk.0* >c.vmdk");
 	import_brought("c.ovf", " --print", 0, "sda: ", NULL);
 	/* A chunk that begins like an image. */
 	write_text("c.ovf", OVF_OF("href='c.vmdk' chunkSize='65536'"));
 	prepare("rm c.vmdk; printf KDMV >c.vmdk.000000001");
-	import_brought("c.ovf", "", 1, "is in several pieces: join them", NULL);
+	import_brought("c.ovf", "", 1, "is split into several files: join the files", NULL);
 }
 
 /* A file that differs from the manifest is refused before anything is copied. */
@@ -909,7 +929,7 @@ static void test_manifest(void)
 		{ ASK("vms"), { OK("[{\"id\":5,\"name\":\"it\"}]") } },
 		{ 0 },
 	};
-	static const char differs[] = "m.vmdk does not have the checksum that";
+	static const char differs[] = "m.vmdk does not match its checksum in";
 	_cleanup_(freep) char *image = NULL, *other = NULL, *same = NULL;
 
 	set_up();
@@ -928,24 +948,24 @@ static void test_manifest(void)
 		import_brought("m.ova", "", 1, differs, is_free);
 		CU_ASSERT_FALSE(exists("it"));
 	}
-	import_brought("m.ova", "", 1, "there is a VM 'it' already", taken);
+	import_brought("m.ova", "", 1, "a VM named 'it' already exists", taken);
 	import_brought("m.ova", " --print", 0, "sda: ", NULL);
 	/* A disk that is named is checked if it is that of the export. */
 	same = mem_printf(" %s/./m.vmdk", fake_daemon_directory);
 	other = mem_printf(" %s", image);
 	import_brought("m.ovf", same, 1, differs, is_free);
-	import_brought("m.ovf", other, 0, "its disk m.vmdk is not checked", add);
+	import_brought("m.ovf", other, 0, "disk m.vmdk was not verified", add);
 	prepare("rm -r data1/it; echo >>m.ovf");
-	import_brought("m.ovf", "", 1, "m.ovf does not have the checksum", is_free);
+	import_brought("m.ovf", "", 1, "m.ovf does not match its checksum", is_free);
 	prepare("md5sum --tag m.vmdk >m.mf");
-	import_brought("m.ovf", "", 0, "no checksum by SHA1, SHA256 or SHA512: 1 left out", add);
+	import_brought("m.ovf", "", 0, "not SHA1, SHA256 or SHA512 checksums: 1 skipped", add);
 	prepare("rm -r data1/it; mv m.vmdk m.vmdk.000000000; echo >m.vmdk.000000001;"
 		"sha1sum --tag m.vmdk.0* >m.mf; rm m.vmdk.000000001");
-	import_brought("m.ovf", "", 1, "m.vmdk.000000001 is missing", is_free);
+	import_brought("m.ovf", "", 1, "m.vmdk.000000001, a part of a disk listed in", is_free);
 	prepare("truncate -s 1M m.mf");
 	import_brought("m.ovf", "", 1, "cannot be read: it is too large", NULL);
 	prepare("rm m.mf; mkfifo m.mf");
-	import_brought("m.ovf", "", 1, "cannot be read: it is no plain file", NULL);
+	import_brought("m.ovf", "", 1, "cannot be read: it is not a regular file", NULL);
 }
 
 /* Disks are found beside the description, or are named, and never where it says. */
@@ -970,7 +990,7 @@ static void test_described(void)
 	scenario(line, NULL, 0, "<name>Web-1</name>", "sda: ", NULL);
 	write_text("web.vmx", away);
 	scenario(line, NULL, 1, NULL,
-		 "does not have its disks beside it: scsi0:0 (/etc/shadow.vmdk)", NULL);
+		 "were not found beside it: scsi0:0 (/etc/shadow.vmdk)", NULL);
 	scenario(named, NULL, 0, "<memory unit='KiB'>2097152</memory>", "sda: ", NULL);
 	/* Two datastores have a disk of that name, and one file is here. */
 	write_text("web.vmx", "config.version = \"8\"\nmemSize = \"2048\"\ndisplayName = \"web\"\n"
@@ -1059,9 +1079,9 @@ static void test_identity(void)
 	scenario("vm import - --print", xml, 0, "<genid>1111", "", no_vms);
 	scenario("vm import - --print", xml, 0, "<genid/>", "it gets a new one", twin);
 	scenario("vm import - --print", xml, 0, "<source bridge=\"br0\"/>",
-		 "address 00:50:56:AA:BB:CC is that of web1: it gets a new one", twin);
+		 "address 00:50:56:AA:BB:CC is already used by web1, so it gets a new one", twin);
 	scenario("vm import - --print", xml, 0, "<name>shop</name>",
-		 "the uuid of its machine is that of web1: it gets a new one", twin);
+		 "its machine UUID is already used by web1, so it gets a new one", twin);
 	if (!has_tools())
 		return;
 	image = make_image("vmdk");
@@ -1070,7 +1090,8 @@ static void test_identity(void)
 	scenario(line, NULL, 0, "<uuid>34124d56-7856-bc9a-def0-123456789abc</uuid>",
 		 "sda: ", no_vms);
 	scenario(line, NULL, 0, "<mac address='00:50:56:aa:bb:cc'/>", "sda: ", no_vms);
-	scenario(line, NULL, 0, "<source bridge='br0'/>", "is that of web1: it gets a new one",
+	scenario(line, NULL, 0, "<source bridge='br0'/>",
+		 "is already used by web1, so it gets a new one",
 		 twin);
 }
 
@@ -1215,7 +1236,8 @@ static void test_windows(void)
 	scenario(line, NULL, 0, "<apic/>\n  </features>", "", NULL);
 	make_windows(image);
 	scenario(line, NULL, 0, "offset='localtime'", "virtio-win.iso (https://", NULL);
-	scenario(line, NULL, 0, "bus='sata'", "on SATA, where every system starts", NULL);
+	scenario(line, NULL, 0, "bus='sata'",
+		 "use SATA, which every operating system can boot from", NULL);
 	unsetenv("VIRTIO_WIN");
 }
 
@@ -1230,7 +1252,7 @@ static void test_name_is_taken(void)
 		return;
 	image = make_image("qcow2");
 	line = mem_printf("vm import %s --name web1", image);
-	scenario(line, NULL, 1, NULL, "there is a VM 'web1' already", taken);
+	scenario(line, NULL, 1, NULL, "a VM named 'web1' already exists", taken);
 	CU_ASSERT_FALSE(exists("web1"));
 }
 
@@ -1250,10 +1272,11 @@ static void test_refused_at_the_end(void)
 		return;
 	image = make_image("vmdk");
 	line = mem_printf("vm import %s --name late --bus sata", image);
-	scenario(line, NULL, 5, NULL, "need not be copied again: clusterctl vm add", refused);
+	scenario(line, NULL, 5, NULL,
+		 "do not need to be copied again: run clusterctl vm add", refused);
 	CU_ASSERT_TRUE(exists("late/sda.raw"));
 	CU_ASSERT_TRUE(exists("late/late.xml"));
-	scenario(line, NULL, 1, NULL, "data1/late is there already, and may hold", again);
+	scenario(line, NULL, 1, NULL, "data1/late already exists, and may hold", again);
 	CU_ASSERT_TRUE(exists("late/late.xml"));
 }
 
@@ -1325,7 +1348,7 @@ static void test_same_name(void)
 	write_half(other);
 	CU_ASSERT_EQUAL(staging_land(one, &why), 0);
 	CU_ASSERT_TRUE(staging_land(other, &why) < 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "cannot become"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "cannot rename"));
 	CU_ASSERT_EQUAL(count_in("twice"), 1);
 }
 

@@ -78,20 +78,22 @@ static void test_bad_values(void)
 		int exit;
 		const char *err;
 	} cases[] = {
-		{ "vm add web1 --disk data1", 1, "a new disk is VOLUME:SIZE, like data1:20G" },
-		{ "vm add web1 --disk data1:20", 1, "not '20': it has no unit" },
-		{ "vm add web1 --disk data1:0G", 1, "a size is like 20G" },
-		{ "vm add web1 --disk data2:1G", 3, "no volume 'data2'; there is data1" },
+		{ "vm add web1 --disk data1", 1,
+		  "a new disk must be given as VOLUME:SIZE, like data1:20G" },
+		{ "vm add web1 --disk data1:20", 1, "not '20': the unit is missing" },
+		{ "vm add web1 --disk data1:0G", 1, "the size must look like 20G" },
+		{ "vm add web1 --disk data2:1G", 3, "no volume 'data2'; available volumes: data1" },
 		{ "vm add web1 --disk data1:1G,format=vmdk", 1,
 		  "format is raw or qcow2, not 'vmdk'" },
-		{ "vm add web1 --disk data1:1G,thin=some", 1, "thin is yes or no" },
+		{ "vm add web1 --disk data1:1G,thin=some", 1, "thin must be yes or no" },
 		{ "vm add web1 --disk data1:1G,thick", 1, "not 'thick'" },
-		{ "vm add a/b --memory 1G", 1, "the name 'a/b' is not good here" },
-		{ "vm add web1 --memory 4", 2, "--memory is a size" },
-		{ "vm add web1 --memory 1G --cpus 0", 2, "--cpus is a number" },
+		{ "vm add a/b --memory 1G", 1, "'a/b' is not a valid VM name" },
+		{ "vm add web1 --memory 4", 2, "--memory must be a size" },
+		{ "vm add web1 --memory 1G --cpus 0", 2, "--cpus must be a positive number" },
 		{ "vm add web1 --cdrom data1:none.iso", 1, "none.iso: No such file" },
-		{ "vm add web1 --memory 1G --firmware uefi", 1, "give it one with --disk" },
-		{ "vm add web1 --disk data1:1G --nic br0", 2, "--nic is like bridge=br0" },
+		{ "vm add web1 --memory 1G --firmware uefi", 1,
+		  "give the VM such a disk with --disk" },
+		{ "vm add web1 --disk data1:1G --nic br0", 2, "--nic must look like bridge=br0" },
 		{ "vm add web1 --disk data1:1G --nic bridge=br7", 1, "no node has a bridge 'br7'" },
 	};
 
@@ -101,12 +103,14 @@ static void test_bad_values(void)
 	fake_daemon_play(
 		&(struct scene){ .line = "vm add web1",
 				 .exit = 1,
-				 .err = "--disk VOLUME:SIZE makes a new VM of that name" });
+				 .err = "to create a new VM of that name, add --disk "
+					"VOLUME:SIZE" });
 	fake_daemon_play(
 		&(struct scene){ .line = "vm add - --memory 1G",
 				 .input = "<domain/>",
 				 .exit = 2,
-				 .err = "--memory is not for this: the definition says it" });
+				 .err = "--memory does not apply here: the value comes from the "
+					"definition" });
 	CU_ASSERT_FALSE(exists("web1"));
 }
 
@@ -137,9 +141,9 @@ static void test_refused(void)
 	scenario("vm add web1 --disk data1:1M --disk data1:1M", NULL, 1, "no node has that much",
 		 refused);
 	CU_ASSERT_FALSE(exists("web1"));
-	scenario("vm add web1 --disk data1:1M", NULL, 1, "there is a VM 'web1' already", known);
+	scenario("vm add web1 --disk data1:1M", NULL, 1, "a VM named 'web1' already exists", known);
 	scenario("vm add web1 --disk data1:1M --disk data1:900T", NULL, 1,
-		 "left, and 921600 GiB is wanted", unknown);
+		 "free, but 921600 GiB is needed", unknown);
 	CU_ASSERT_FALSE(exists("web1"));
 	place = mem_printf("%s/web1", volume);
 	mkdir(place, 0755);
@@ -247,7 +251,7 @@ static void test_removed(void)
 	fake_daemon_play(&scene);
 	CU_ASSERT_TRUE(exists("shop/vda.raw"));
 	scene.exit = 0;
-	scene.err = "else.raw stays";
+	scene.err = "else.raw is kept";
 	scene.script[4].replies[0] = OK("{\"name\":\"web2\"}");
 	scene.script[5] = (struct exchange){ "{\"do\":\"command\",\"command\":{\"vm_remove\":{"
 					     "\"name\":\"shop\",\"with_disks\":true}}}",
@@ -340,13 +344,13 @@ static void test_device(void)
 			      SETS("drop", "db/vdb.raw") } },
 		{ .line = "vm disk add db fast:10M --timeout 3s",
 		  .exit = 1,
-		  .err = "the disk db/vdb.raw is not there yet on volume fast, and is given up",
+		  .err = "gave up waiting for disk db/vdb.raw to be created on volume fast",
 		  .script = { FAST(""), DB, SETS("disk", "db/vdb.raw:10"),
 			      FAST(DISK("db/vdb.raw", "wanted")), AGAIN,
 			      SETS("drop", "db/vdb.raw") } },
 		{ .line = "vm disk add db fast:10M,thin",
 		  .exit = 1,
-		  .err = "a disk there is a raw device with all its room: leave thin out",
+		  .err = "its disks are fully allocated raw devices: omit thin",
 		  .script = { FAST(""), DB } },
 		{ .line = "vm remove db --with-disks",
 		  .err = "/clusterstorage/fast/db/vda.raw is being removed",
@@ -358,7 +362,7 @@ static void test_device(void)
 			      SETS("drop", "db/vda.raw") } },
 		{ .line = "vm remove db --with-disks",
 		  .exit = 1,
-		  .err = "web2 uses /clusterstorage/fast/db/vda.raw, too: nothing is removed",
+		  .err = "web2 also uses /clusterstorage/fast/db/vda.raw, so nothing was removed",
 		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
 			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
 			      { ASK("vms"), { OK("[{\"name\":\"db\"},{\"name\":\"web2\"}]") } },
@@ -368,14 +372,14 @@ static void test_device(void)
 				     "}}") } } } },
 		{ .line = "vm remove db --with-disks",
 		  .exit = 1,
-		  .err = "web2 has too many disks and snapshots to tell",
+		  .err = "web2 has too many disks and snapshots to check",
 		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
 			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
 			      { ASK("vms"), { OK("[{\"name\":\"db\"},{\"name\":\"web2\"}]") } },
 			      { ASK("vm"), { OK("{\"essence_left_out\":true}") } } } },
 		{ .line = "vm add web1 --disk fast:10M --firmware uefi",
 		  .exit = 1,
-		  .err = "UEFI keeps its variables in a file, and no volume has files",
+		  .err = "UEFI keeps its variables in a file, but no volume can hold files",
 		  .script = { FAST(""), { ASK("nodes"), { OK(HERE) } } } },
 		{ .line = "volume add fast --device naa.6001 --driver lvm --no-wait",
 		  .err = "fast is added",

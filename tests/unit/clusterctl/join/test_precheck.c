@@ -117,12 +117,12 @@ static void test_no_agent(void)
 	free(conf.agent_dir);
 	conf.agent_dir = mem_strdup(root);
 	CU_ASSERT_PTR_NULL(precheck_judge(&fit, &conf, "n3", &error));
-	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "this machine cannot be looked at"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "cannot inspect this machine"));
 	ctl_error_free(&error);
 	put_agent("clusterd-agent-vm", "#!/bin/sh\necho '{\"agent_ok\":false}'\n");
 	put_agent("clusterd-agent-probe", "#!/bin/sh\n");
 	CU_ASSERT_PTR_NULL(precheck_judge(&fit, &conf, "n3", &error));
-	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "libvirt of this machine does not answer"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "libvirt on this machine does not respond"));
 	ctl_error_free(&error);
 	conf_free(&conf);
 	fake_root_remove(root);

@@ -233,7 +233,7 @@ static void test_once(void)
 	CU_ASSERT_TRUE(has(answer, WIRE__JOIN_FILE__KIND__QEMU_CA, "the CA for QEMU"));
 	CU_ASSERT_TRUE(has(answer, WIRE__JOIN_FILE__KIND__QEMU_CA_KEY, "the key for QEMU"));
 	frame_body_free(&answer->base);
-	check_refused(&token, &other, "another machine has used this token");
+	check_refused(&token, &other, "another machine has already used this token");
 	kill(server, SIGKILL);
 	waitpid(server, NULL, 0);
 	end_script(daemon);
@@ -372,7 +372,7 @@ static void test_silent(void)
 	server = start_server(2 * LONG_MS, &token);
 	for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
 		silent[i] = connect_to(&token);
-	check_refused(&token, &key, "corosync.conf of this cluster is kept by hand");
+	check_refused(&token, &key, "this cluster's corosync.conf is maintained manually");
 	for (size_t i = 0; i < ARRAY_SIZE(silent); i++)
 		close(silent[i]);
 	kill(server, SIGKILL);
@@ -410,7 +410,7 @@ static void test_loiterers(void)
 	CU_ASSERT(read(more, &(char){ 0 }, 1) <= 0);
 	close(more);
 	from = "127.0.0.2";
-	check_refused(&token, &key, "corosync.conf of this cluster is kept by hand");
+	check_refused(&token, &key, "this cluster's corosync.conf is maintained manually");
 	from = "127.0.0.1";
 	/* None of them had to be given up before: each has ten seconds. */
 	if (clock_ms() - begun_ms < 10000)
@@ -444,7 +444,7 @@ static void test_wrong(void)
 	wrong = token;
 	wrong.secret[TOKEN_SECRET_SIZE - 1] ^= 1;
 	check_refused(&wrong, &key, "the token is wrong");
-	check_refused(&token, &key, "corosync.conf of this cluster is kept by hand");
+	check_refused(&token, &key, "this cluster's corosync.conf is maintained manually");
 	kill(server, SIGKILL);
 	waitpid(server, NULL, 0);
 	end_script(daemon);
@@ -471,7 +471,7 @@ static void test_nothing_to_give(void)
 	CU_ASSERT_EQUAL_FATAL(certificate_make_key(&key, &why), 0);
 	daemon = fake_daemon_start_daemon(script);
 	server = start_server(LONG_MS, &token);
-	check_refused(&token, &key, "/ca.key cannot be read on that node");
+	check_refused(&token, &key, "/ca.key on that node: ");
 	kill(server, SIGKILL);
 	waitpid(server, NULL, 0);
 	end_script(daemon);
@@ -543,7 +543,7 @@ static void test_looks(void)
 	check_refused(&token, &other, "n2 was switched on again");
 	replaces = "";
 	only_looks = false;
-	check_refused(&token, &other, "corosync.conf of this cluster is kept by hand");
+	check_refused(&token, &other, "this cluster's corosync.conf is maintained manually");
 	kill(server, SIGKILL);
 	waitpid(server, NULL, 0);
 	end_script(daemon);
@@ -631,7 +631,7 @@ static void check_last_moment(enum moment moment, bool looks)
 	CU_ASSERT_FALSE(looks ? join_client_look(&knock, "n2", links, &fit, cluster, &error)
 			      : join_client_enter(&knock, "n2", links, &files, cluster, &error));
 	CU_ASSERT_PTR_NOT_NULL_FATAL(error.text);
-	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "it has been used"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(error.text, "the token has been used"));
 	CU_ASSERT_EQUAL(knock.fd, -1);
 	CU_ASSERT_EQUAL(waitpid(other, &status, 0), other);
 	CU_ASSERT_EQUAL(status, 0);

@@ -57,9 +57,9 @@ static void test_foreign(void)
 	static const struct {
 		const char *path, *text, *why;
 	} cases[] = {
-		{ CLUSTERD_STATE_DIR "/cluster.db", "", "is a node of a cluster, or was" },
+		{ CLUSTERD_STATE_DIR "/cluster.db", "", "is or was a cluster node" },
 		{ COROSYNC_CONF, "cluster_name: web\nring0_addr: 10.0.0.1\n", "called web" },
-		{ "/etc/corosync/authkey", "", "whoever made them; if" },
+		{ "/etc/corosync/authkey", "", "or another setup; if" },
 		{ "/etc/corosync/authkey", "", "authkey. Nothing" },
 		{ "/usr/sbin/pacemakerd", "", "Pacemaker" },
 		{ "/etc/pki/CA/cacert.pem", "", "cacert.pem. Nothing" },
@@ -154,7 +154,7 @@ static void test_again(void)
 	/* A store that was begun is that of who began it. */
 	fake_root_put(root, CLUSTERD_STATE_DIR "/cluster.db", "");
 	setup = begin(other);
-	check_look(&setup, "cluster.db is there already");
+	check_look(&setup, "cluster.db already exists");
 	setup_close(&setup);
 	setup = begin(wanted);
 	check_look(&setup, NULL);
@@ -180,7 +180,7 @@ static void test_again(void)
 	CU_ASSERT_STRING_EQUAL(setup.cluster, "hall1");
 	setup_close(&setup);
 	setup = begin(other);
-	check_look(&setup, "go on with clusterctl create hall1 --name n1");
+	check_look(&setup, "continue it with clusterctl create hall1 --name n1");
 	setup_close(&setup);
 
 	CU_ASSERT_FALSE(setup_resume(&setup, "join", "", &before));
@@ -425,7 +425,7 @@ static void test_token(void)
 	setup_close(&setup);
 	check_resume("one", NULL, true, NULL);
 	check_resume("other", node, true, NULL);
-	check_resume("other", NULL, false, "cluster.db is there already");
+	check_resume("other", NULL, false, "cluster.db already exists");
 	check_resume("other", bare, false, NULL);
 	CU_ASSERT_EQUAL(files_remove(store), 0);
 	check_resume("other", NULL, false, NULL);

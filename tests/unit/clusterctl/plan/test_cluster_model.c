@@ -40,127 +40,132 @@ static const struct bad {
 	const char *text, *why;
 } bad[] = {
 	/* ---- as a whole ---- */
-	{ "", "it is empty" },
-	{ "[]", "it must be an object, {…}" },
-	{ "{}", "it has no nodes" },
-	{ "{\"nodes\":[]}", "it has no nodes" },
+	{ "", "the file is empty" },
+	{ "[]", "expected an object, {…}" },
+	{ "{}", "no nodes are defined" },
+	{ "{\"nodes\":[]}", "no nodes are defined" },
 	{ "{\"nodes\":{}}", "nodes must be a list, […]" },
-	{ "{\"nodes\":[[[[[{}]]]]]}", "nodes[0]: it must be an object, {…}" },
-	{ "{\"nodse\":[]}", "there is no field 'nodse'; did you mean 'nodes'?" },
-	{ "{\"xyzzy\":1}", "there is no field 'xyzzy'" },
-	{ "{\"\":1}", "there is no field ''" },
-	{ "{\"n\\u001b[2J\":1}", "there is no field 'n [2J'" },
+	{ "{\"nodes\":[[[[[{}]]]]]}", "nodes[0]: expected an object, {…}" },
+	{ "{\"nodse\":[]}", "unknown field 'nodse'; did you mean 'nodes'?" },
+	{ "{\"xyzzy\":1}", "unknown field 'xyzzy'" },
+	{ "{\"\":1}", "unknown field ''" },
+	{ "{\"n\\u001b[2J\":1}", "unknown field 'n [2J'" },
 	{ "{\"version\":2,\"new\":1}",
-	  "it is of version 2, and this clusterctl reads up to version 1" },
-	{ "{\"version\":\"1\"}", "version is a whole number from 1 to 2147483647, not \"1\"" },
+	  "the format version is 2, but this clusterctl only supports versions up to 1" },
+	{ "{\"version\":\"1\"}", "version must be a whole number from 1 to 2147483647, not \"1\"" },
 	/* ---- settings ---- */
-	{ "{" NODES ",\"settings\":7}", "settings: it must be an object, {…}" },
+	{ "{" NODES ",\"settings\":7}", "settings: expected an object, {…}" },
 	{ SETTINGS("\"vcpu_ratoi\":1"),
-	  "settings: there is no field 'vcpu_ratoi'; did you mean 'vcpu_ratio'?" },
+	  "settings: unknown field 'vcpu_ratoi'; did you mean 'vcpu_ratio'?" },
 	{ SETTINGS("\"overhead\":1"),
-	  "settings: there is no field 'overhead'; did you mean 'overhead_mib'?" },
+	  "settings: unknown field 'overhead'; did you mean 'overhead_mib'?" },
 	{ SETTINGS("\"overhead_mib\":-1"),
-	  "settings: overhead_mib is a whole number from 0 to 1073741824, not -1" },
+	  "settings: overhead_mib must be a whole number from 0 to 1073741824, not -1" },
 	{ SETTINGS("\"high_percent\":100.5"),
-	  "settings: high_percent is a number from 0 to 100, not 100.5" },
-	{ SETTINGS("\"losses\":0"), "settings: losses is a whole number from 1 to 64, not 0" },
+	  "settings: high_percent must be a number from 0 to 100, not 100.5" },
+	{ SETTINGS("\"losses\":0"), "settings: losses must be a whole number from 1 to 64, not 0" },
 	{ SETTINGS("\"make_room\":\"mvoe\""),
 	  "settings: make_room is none, move or stop, not 'mvoe'; did you mean 'move'?" },
 	{ SETTINGS("\"make_room\":[7]"),
 	  "settings: make_room is none, move or stop, not '[7]'" },
 	{ SETTINGS("\"vcpu_ratio\":4"),
-	  "nodes[0] (n1): cpus is missing, of which vcpu_ratio in settings is a multiple" },
+	  "nodes[0] (n1): cpus is missing; it is required when settings contains vcpu_ratio" },
 	/* ---- nodes ---- */
-	{ NODE("{\"memory_mib\":1}"), "nodes[1]: it has no name" },
+	{ NODE("{\"memory_mib\":1}"), "nodes[1]: name is missing" },
 	{ NODE("{\"name\":\"n1\",\"memory_mib\":1}"),
-	  "nodes[1] (n1): there is another node of this name" },
+	  "nodes[1] (n1): another node has the same name" },
 	{ NODE("{\"name\":\"n2,n3\",\"memory_mib\":1}"),
-	  "nodes[1] (n2,n3): the name of a node has no commas and no blanks" },
+	  "nodes[1] (n2,n3): a node name must not contain commas or spaces" },
 	{ NODE("{\"name\":\"n\\u001b[2J\",\"memory_mib\":1}"),
-	  "nodes[1] (n [2J): name: \"n\\u001B[2J\" is no text of 1 to 255 bytes without control "
-	  "characters" },
+	  "nodes[1] (n [2J): name: \"n\\u001B[2J\" is not a string of 1 to 255 bytes without "
+	  "control characters" },
 	{ NODE("{\"name\":\"n\\u0085\",\"memory_mib\":1}"),
-	  "nodes[1] (n  ): name: \"n  \" is no text of 1 to 255 bytes without control "
+	  "nodes[1] (n  ): name: \"n  \" is not a string of 1 to 255 bytes without control "
 	  "characters" },
 	{ NODE("{\"name\":\"n2\"}"), "nodes[1] (n2): memory_mib is missing" },
 	{ NODE("{\"name\":\"n2\",\"memory_mib\":256}"),
-	  "nodes[1] (n2): memory_mib is 256, and the node itself needs 2048; 256 GiB are 262144" },
+	  "nodes[1] (n2): memory_mib is 256, but the node itself needs 2048; the unit is MiB, so "
+	  "256 GiB is 262144" },
 	{ NODE("{\"name\":\"n2\",\"memory_mib\":\"8G\"}"),
-	  "nodes[1] (n2): memory_mib is a whole number from 0 to 1073741824, not \"8G\"" },
+	  "nodes[1] (n2): memory_mib must be a whole number from 0 to 1073741824, not \"8G\"" },
 	{ NODE("{\"name\":\"n2\",\"memory_mib\":-5}"),
-	  "nodes[1] (n2): memory_mib is a whole number from 0 to 1073741824, not -5" },
+	  "nodes[1] (n2): memory_mib must be a whole number from 0 to 1073741824, not -5" },
 	{ NODE("{\"name\":\"n2\",\"memory_mib\":9223372036854775807}"),
-	  "nodes[1] (n2): memory_mib is a whole number from 0 to 1073741824, not "
+	  "nodes[1] (n2): memory_mib must be a whole number from 0 to 1073741824, not "
 	  "9223372036854775807" },
 	{ N2("\"memory\":1"),
-	  "nodes[1] (n2): there is no field 'memory'; did you mean 'memory_mib'?" },
+	  "nodes[1] (n2): unknown field 'memory'; did you mean 'memory_mib'?" },
 	{ N2("\"pages_2m_mib\":4096,\"pages_1g_mib\":1024"),
-	  "nodes[1] (n2): pages_2m_mib and pages_1g_mib are 5120 MiB, and memory_mib, of which "
-	  "they are a part, is 4096" },
-	{ N2("\"id\":1"), "nodes[1] (n2): its id must be above that of the one before it, 1" },
-	{ N2("\"id\":65"), "nodes[1] (n2): id is a whole number from 1 to 64, not 65" },
+	  "nodes[1] (n2): pages_2m_mib and pages_1g_mib add up to 5120 MiB, but memory_mib, which "
+	  "includes them, is only 4096" },
+	{ N2("\"id\":1"), "nodes[1] (n2): id must be greater than the previous entry's id, 1" },
+	{ N2("\"id\":65"), "nodes[1] (n2): id must be a whole number from 1 to 64, not 65" },
 	{ N2("\"id\":64},{\"name\":\"n3\""),
-	  "nodes[2] (n3): the one before it has the highest id, 64" },
-	{ N2("\"up\":\"yes\""), "nodes[1] (n2): up is true or false, not \"yes\"" },
+	  "nodes[2] (n3): the previous entry already has the highest possible id, 64" },
+	{ N2("\"up\":\"yes\""), "nodes[1] (n2): up must be true or false, not \"yes\"" },
 	{ N2("\"cpu_mask\":\"31\""),
-	  "nodes[1] (n2): cpu_mask is a mask of up to 64 bits, like 31 or \"0x1f\", not \"31\"" },
+	  "nodes[1] (n2): cpu_mask must be a mask of up to 64 bits, like 31 or \"0x1f\", not "
+	  "\"31\"" },
 	{ N2("\"links\":[]"), "nodes[1] (n2): links must be an object, {\"NODE\": SPEED}" },
 	{ N2("\"links\":{\"n7\":5}"), "nodes[1] (n2): links: there is no node 'n7'" },
 	{ N2("\"links\":{\"n1\":-1}"),
-	  "nodes[1] (n2): n1 is a whole number from 0 to 10000000, not -1" },
+	  "nodes[1] (n2): n1 must be a whole number from 0 to 10000000, not -1" },
 	{ N2("\"moves_at_once\":0"),
-	  "nodes[1] (n2): moves_at_once is a whole number from 1 to 16, not 0" },
+	  "nodes[1] (n2): moves_at_once must be a whole number from 1 to 16, not 0" },
 	{ N2("\"has\":\"br0\""), "nodes[1] (n2): has must be a list, […]" },
 	{ N2("\"has\":[\"br0\",5]"),
-	  "nodes[1] (n2): has: 5 is no text of 1 to 255 bytes without control characters" },
+	  "nodes[1] (n2): has: 5 is not a string of 1 to 255 bytes without control characters" },
 	/* ---- VMs ---- */
-	{ VM("3"), "vms[1]: it must be an object, {…}" },
-	{ VM("{\"memory_mib\":1}"), "vms[1]: it has no name" },
+	{ VM("3"), "vms[1]: expected an object, {…}" },
+	{ VM("{\"memory_mib\":1}"), "vms[1]: name is missing" },
 	{ VM("{\"name\":\"a\",\"memory_mib\":1}"),
-	  "vms[1] (a): there is another VM of this name" },
+	  "vms[1] (a): another VM has the same name" },
 	{ VM("{\"name\":\"b\"}"), "vms[1] (b): memory_mib is missing" },
 	{ VM("{\"name\":\"b\",\"memory_mib\":0}"),
-	  "vms[1] (b): memory_mib is a whole number from 1 to 1073741824, not 0" },
-	{ B("\"id\":1"), "vms[1] (b): its id must be above that of the one before it, 1" },
+	  "vms[1] (b): memory_mib must be a whole number from 1 to 1073741824, not 0" },
+	{ B("\"id\":1"), "vms[1] (b): id must be greater than the previous entry's id, 1" },
 	{ B("\"id\":9223372036854775807},{\"name\":\"c\""),
-	  "vms[2] (c): the one before it has the highest id, 9223372036854775807" },
+	  "vms[2] (c): the previous entry already has the highest possible id, "
+	  "9223372036854775807" },
 	{ B("\"node\":\"n9\""), "vms[1] (b): node: there is no node 'n9'" },
 	{ B("\"also\":[\"n9\"]"), "vms[1] (b): also: there is no node 'n9'" },
 	{ B("\"owners\":[\"n1\",\"n9\"]"), "vms[1] (b): owners: there is no node 'n9'" },
 	{ B("\"preferred\":[\"n9\"]"), "vms[1] (b): preferred: there is no node 'n9'" },
 	{ B("\"preferred\":[1,2,3,4,5,6,7,8,9]"),
-	  "vms[1] (b): preferred has 9 elements, and may have at most 8" },
-	{ B("\"ownres\":[]"), "vms[1] (b): there is no field 'ownres'; did you mean 'owners'?" },
+	  "vms[1] (b): preferred has 9 elements, but the maximum is 8" },
+	{ B("\"ownres\":[]"), "vms[1] (b): unknown field 'ownres'; did you mean 'owners'?" },
 	{ B("\"priority\":\"hihg\""),
 	  "vms[1] (b): priority is low, medium or high, not 'hihg'; did you mean 'high'?" },
 	{ B("\"priority\":1.5"),
-	  "vms[1] (b): priority is a whole number from -1000 to 1000, not 1.5" },
+	  "vms[1] (b): priority must be a whole number from -1000 to 1000, not 1.5" },
 	{ B("\"pages\":\"4k\""), "vms[1] (b): pages is 2m or 1g, not '4k'" },
-	{ B("\"cpu_load\":8193"), "vms[1] (b): cpu_load is a number from 0 to 8192, not 8193" },
+	{ B("\"cpu_load\":8193"),
+	  "vms[1] (b): cpu_load must be a number from 0 to 8192, not 8193" },
 	{ B("\"barred\":[\"n1\"]"),
 	  "vms[1] (b): barred must be an object, {\"NODE\": \"WHY\"}" },
 	{ B("\"barred\":{\"n9\":\"x\"}"), "vms[1] (b): barred: there is no node 'n9'" },
 	{ B("\"drain\":\"lvie\""), "vms[1] (b): drain is live, quick, stop or leave, not 'lvie'; "
 				   "did you mean 'live'?" },
 	{ B("\"used_mib\":-1"),
-	  "vms[1] (b): used_mib is a whole number from 0 to 1073741824, not -1" },
+	  "vms[1] (b): used_mib must be a whole number from 0 to 1073741824, not -1" },
 	{ B("\"barred_moves\":{\"n1\":true}"),
-	  "vms[1] (b): barred_moves must say in words why not on n1" },
+	  "vms[1] (b): barred_moves: the reason for node n1 must be a string" },
 	{ B("\"barred\":{\"n1\":\"\\u0007\"}"),
-	  "vms[1] (b): n1: \"\\u0007\" is no text of 1 to 2000 bytes without control characters" },
+	  "vms[1] (b): n1: \"\\u0007\" is not a string of 1 to 2000 bytes without control "
+	  "characters" },
 	/* ---- rules ---- */
-	{ RULES("{\"kind\":\"apart\"}"), "rules[0]: it has no name" },
+	{ RULES("{\"kind\":\"apart\"}"), "rules[0]: name is missing" },
 	{ RULES("{\"name\":\"r\"}"), "rules[0] (r): kind is missing: apart or together" },
 	{ RULES("{\"name\":\"r\",\"kind\":\"aprat\"}"),
 	  "rules[0] (r): kind is apart or together, not 'aprat'; did you mean 'apart'?" },
-	{ RULE("\"must\":1"), "rules[0] (r): must is true or false, not 1" },
+	{ RULE("\"must\":1"), "rules[0] (r): must must be true or false, not 1" },
 	{ RULE("\"vms\":[\"z\"]"), "rules[0] (r): vms: there is no VM 'z'" },
-	{ RULE("\"groups\":[\"g\",\"z\"]"), "rules[0] (r): groups: no VM has the group 'z'" },
+	{ RULE("\"groups\":[\"g\",\"z\"]"), "rules[0] (r): groups: no VM is in the group 'z'" },
 	{ RULE("\"vms\":[]},{\"name\":\"r\",\"kind\":\"apart\""),
-	  "rules[1] (r): there is another rule of this name" },
+	  "rules[1] (r): another rule has the same name" },
 	{ RULE("\"vms\":[\"a\",\"b\"]},"
 	       "{\"name\":\"s\",\"kind\":\"together\",\"vms\":[\"b\",\"a\"]"),
-	  "rule 'r' keeps a and b apart, and rule 's' wants them together" },
+	  "rule 'r' keeps a and b apart, but rule 's' keeps them together" },
 };
 
 static void check_refused(const char *text, size_t size, const char *expected)
@@ -210,14 +215,14 @@ static void test_no_json(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
 		CU_ASSERT_PTR_NULL(load(texts[i], strlen(texts[i]), why));
-		CU_ASSERT_EQUAL(strncmp(why, "line 1 is not as JSON has it: ", 30), 0);
+		CU_ASSERT_EQUAL(strncmp(why, "line 1 is not valid JSON: ", 30), 0);
 	}
 	for (int i = 0; i < 100 * 1000; i++)
 		buf_append_byte(&deep, '[');
 	CU_ASSERT_PTR_NULL(load(buf_str(&deep), deep.len, why));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "depth"));
 	CU_ASSERT_PTR_NULL(cluster_model_load("/", why));
-	CU_ASSERT_STRING_EQUAL(why, "it cannot be read");
+	CU_ASSERT_STRING_EQUAL(why, "the file cannot be read");
 	CU_ASSERT_PTR_NULL(cluster_model_load("/nonexistent/x", why));
 	CU_ASSERT_STRING_EQUAL(why, "No such file or directory");
 }
@@ -233,7 +238,7 @@ static void test_too_much(void)
 			   i);
 	buf_append_str(&text, "]}");
 	check_refused(buf_str(&text), text.len,
-		      "all VMs together have more memory than can be planned with");
+		      "the VMs together have more memory than the planner can handle");
 }
 
 /* Groups make much of little: 1000 rules of 2000 VMs each. */
@@ -251,8 +256,8 @@ static void test_too_many_members(void)
 			   i ? "," : "", i);
 	buf_append_str(&text, "]}");
 	check_refused(buf_str(&text), text.len,
-		      "rules[131] (r131): with this one the rules have more than 262144 members "
-		      "together: make fewer or smaller ones");
+		      "rules[131] (r131): this rule brings the total number of rule members above "
+		      "262144: use fewer or smaller rules");
 }
 
 static void test_too_large(void)
@@ -262,8 +267,8 @@ static void test_too_large(void)
 	while (text.len <= SNAPSHOT_BYTES)
 		buf_append_str(&text, "                                                        ");
 	check_refused(buf_str(&text), text.len,
-		      "it has more than 64 MiB, which no cluster needs that can be planned for: "
-		      "is it the right file?");
+		      "the file is larger than 64 MiB, too large for a cluster description: is it "
+		      "the right file?");
 }
 
 /* ---- what is taken ---- */
@@ -381,8 +386,8 @@ static void test_barred(void)
 		"\"owners\":[\"down\",\"drained\",\"old\",\"bare\",\"told\",\"good\"]},"
 		"{\"name\":\"b\",\"memory_mib\":1,\"movable\":false}]}");
 	static const char *const why[] = {
-		"not up", "takes no VMs", "not among its owners",
-		"the processor lacks something that it needs", "no w", "no licence",
+		"not up", "accepts no VMs", "not among the VM's owners",
+		"the CPU lacks a feature that the VM needs", "no w", "no licence",
 	};
 	const struct plan_vm *vms = snapshot->cluster.vms;
 	char room[SNAPSHOT_WHY_SIZE];
@@ -393,7 +398,7 @@ static void test_barred(void)
 	CU_ASSERT_PTR_NULL(cluster_model_barred(snapshot, 0, 7, false, room));
 	CU_ASSERT_PTR_NULL(cluster_model_barred(snapshot, 0, 6, true, room));
 	CU_ASSERT_STRING_EQUAL(cluster_model_barred(snapshot, 1, 7, true, room),
-			       "it cannot be moved while it runs");
+			       "the VM cannot be moved while it runs");
 	CU_ASSERT_EQUAL(vms[0].starts, 1 << 6);
 	CU_ASSERT_EQUAL(vms[0].moves, 3 << 5);
 	CU_ASSERT_EQUAL(vms[1].moves, 0);

@@ -28,7 +28,7 @@ static void test_numbers(void)
 	CU_ASSERT_EQUAL(json_strict_thousandths(&strict, json, "d", 5, 9), 1);
 	CU_ASSERT_STRING_EQUAL(strict.why, "");
 	CU_ASSERT_EQUAL(json_strict_number(&strict, json, "e", 1, 5, 9), 9);
-	CU_ASSERT_STRING_EQUAL(strict.why, "e is a whole number from 1 to 5, not 7");
+	CU_ASSERT_STRING_EQUAL(strict.why, "e must be a whole number from 1 to 5, not 7");
 	json_decref(json);
 }
 
@@ -93,9 +93,10 @@ static void test_texts(void)
 	CU_ASSERT_EQUAL(json_strict_word(&one, json, "x", words, 2, 5), 5);
 	CU_ASSERT_PTR_NULL(json_strict_texts(&one, json, "b", 5));
 	CU_ASSERT_STRING_EQUAL(one.why,
-			       "b: \"\" is no text of 1 to 255 bytes without control characters");
+			       "b: \"\" is not a string of 1 to 255 bytes without control "
+			       "characters");
 	CU_ASSERT_PTR_NULL(json_strict_array(&two, json, "d", 2));
-	CU_ASSERT_STRING_EQUAL(two.why, "d has 3 elements, and may have at most 2");
+	CU_ASSERT_STRING_EQUAL(two.why, "d has 3 elements, but the maximum is 2");
 	json_decref(json);
 }
 

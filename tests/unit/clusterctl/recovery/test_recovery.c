@@ -83,11 +83,11 @@ static void test_unpack(void)
 
 	fake_daemon_set_up();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(store));
-	expect_unpack(store, RIGHT, EXIT_NO_SUCH, "has no backup of a cluster");
+	expect_unpack(store, RIGHT, EXIT_NO_SUCH, "contains no cluster backup");
 	older = add_archive(store, UUID, 9);
 	newer = add_archive(store, UUID, 10);
 	expect_unpack(store, RIGHT, EXIT_OK, newer);
-	expect_unpack(store, "passphrase=wrong\n", EXIT_DENIED, "the passphrase does not open");
+	expect_unpack(store, "passphrase=wrong\n", EXIT_DENIED, "the passphrase does not decrypt");
 	expect_unpack(store, "correct horse battery\n", EXIT_USAGE, "passphrase=");
 	expect_unpack(store, RIGHT "more=1\n", EXIT_USAGE, "one line");
 
@@ -95,11 +95,11 @@ static void test_unpack(void)
 	expect_unpack(words, RIGHT, EXIT_OK, newer);
 	expect_file(store, "secret.key", "key");
 	expect_file(store, "records.backup", "records");
-	expect_unpack(words, RIGHT, EXIT_FAILED, "name a new directory");
+	expect_unpack(words, RIGHT, EXIT_FAILED, "specify a new directory");
 
 	posing = mem_printf("%.*s-99.cluster", (int)(strrchr(older, '-') - older), older);
 	CU_ASSERT_EQUAL(link(older, posing), 0);
-	expect_unpack(store, RIGHT, EXIT_FAILED, "another backup than its name says");
+	expect_unpack(store, RIGHT, EXIT_FAILED, "does not match its file name");
 	expect_unpack(store, RIGHT, EXIT_FAILED, newer);
 	expect_unpack(posing, RIGHT, EXIT_OK, posing);
 	CU_ASSERT_EQUAL(unlink(posing), 0);
@@ -119,7 +119,7 @@ static void test_mistyped(void)
 		{ .line = "cluster backup enabel", .exit = 2, .err = "has no command 'enabel'" },
 		{ .line = "backup now",
 		  .script = { { "{\"do\":\"backup\"}", { NO("busy", "no") } } },
-		  .exit = 1, .err = "'now' is taken for the name of a file" },
+		  .exit = 1, .err = "'now' is treated as a file name" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));

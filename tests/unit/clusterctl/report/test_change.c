@@ -91,8 +91,9 @@ static void test_volume_remove(void)
 		{ .line = "volume remove v",
 		  .script = { IS_THERE("\"wwid\":\"naa.3\",\"format\":\"no-format\"") },
 		  .exit = 1,
-		  .err = "opens it again. To have it away for a while, clusterctl volume "
-			 "offline v is enough.\nNothing was changed: --yes does it" },
+		  .err = "--existing. To take it out of service temporarily, use clusterctl volume "
+			 "offline v instead.\n"
+			 "Nothing was changed: use --yes to confirm" },
 		{ .line = "volume remove v --yes", .script = { REMOVES }, .err = "v is removed" },
 		{ .line = "volume remove v",
 		  .script = { IS_THERE("\"wwid\":\"naa.3\",\"format\":\"if-empty\""),
@@ -126,7 +127,7 @@ static void test_backup_in_the_way(void)
 		  .script = { HELD("backup.under-way"), COPIES("0"), HAS_BACKUP("{\"job\":null}"),
 			      { "{\"do\":\"vm-backup\"}", { OK("{\"op\":9}") } },
 			      HAS_BACKUP("{\"job\":null}") },
-		  .err = "operation 9 has begun" },
+		  .err = "operation 9 has started" },
 		{ .line = "vm backup now web1",
 		  .script = { HELD("backup.under-way"), COPIES("7"), HELD("backup.under-way"),
 			      COPIES("7"), HELD("backup.under-way") },
@@ -151,9 +152,10 @@ static void test_volume_devices(void)
 			 "naa.3   4 GiB  IET DISK  n1 (1 of 2 paths) n2 (1 of 2 paths)  volume "
 			 "data1\nnaa.4   4 GiB  IET DISK  n1 (1 of 2 paths)                    "
 			 "volume old, removed\n",
-		  .err = "No answer from n3.\nDisks that one node has for itself are left out: "
-			 "--all shows them.\nTo make a volume of an empty one: clusterctl volume "
-			 "add NAME --device naa.1 --format\n",
+		  .err = "No answer from n3.\n"
+			 "Disks that only one node sees are hidden: use --all to show them.\n"
+			 "To create a volume on an empty LUN: clusterctl volume add NAME --device "
+			 "naa.1 --format\n",
 		  .not_out = "naa.2" },
 		{ .line = "volume devices --all",
 		  .script = { SEEN, HAS_DATA1 },
@@ -187,7 +189,7 @@ static void test_volume_add(void)
 		{ .line = "volume add v dir:/tmp",
 		  .script = { ADDS_VOLUME, VOLUMES("[\"n2\",\"n3\"]"), VOLUMES("[\"n2\"]"),
 			      { "{\"do\":\"volumes\"}", { NO("denied", "not you") } } },
-		  .err = "v is added\nWarning: /tmp is not there, or not writable, on n2: VMs" },
+		  .err = "v is added\nWarning: /tmp is missing or not writable on n2: VMs" },
 		{ .line = "volume add v dir:/tmp --no-wait",
 		  .script = { ADDS_VOLUME },
 		  .err = "v is added\n" },
@@ -200,11 +202,12 @@ static void test_volume_add(void)
 				{ OK("{\"node\":{\"id\":1},\"nodes\":[{\"id\":1},"
 				     "{\"id\":2,\"witness\":true}]}") } } },
 		  .exit = 1,
-		  .err = "there is no directory /nonexistent/v on this node: a volume must be" },
+		  .err = "directory /nonexistent/v does not exist on this node: a volume must "
+			 "exist" },
 		{ .line = "volume add v dir:/dev/null",
 		  .script = { { "{\"do\":\"status\"}", { OK("{}") } } },
 		  .exit = 1,
-		  .err = "/dev/null is no directory" },
+		  .err = "/dev/null is not a directory" },
 		{ .line = "volume add v dir:/nonexistent/v",
 		  .script = { { "{\"do\":\"status\"}",
 				{ OK("{\"node\":{\"id\":1},"
@@ -228,7 +231,7 @@ static void test_volume_add(void)
 		{ .line = "volume add v --device naa.2 --format-anyway --no-wait",
 		  .script = { SEEN },
 		  .exit = 1,
-		  .err = "naa.2 is in use on n1: mounted at /; end that first" },
+		  .err = "naa.2 is in use on n1: mounted at /; release it first" },
 		{ .line = "volume add v --device naa.4 --format-anyway --no-wait",
 		  .script = { SEEN,
 			      { "{\"do\":\"command\",\"command\":{\"volume_add\":{\"volume\":{"
@@ -241,10 +244,10 @@ static void test_volume_add(void)
 		  .err = "there is no node 'n9'" },
 		{ .line = "volume add v --device naa.6001 --user me",
 		  .exit = 2,
-		  .err = "--lun and --user go with --iscsi" },
+		  .err = "--lun and --user require --iscsi" },
 		{ .line = "volume set v",
 		  .exit = 2,
-		  .err = "say what is to change" },
+		  .err = "specify what to change" },
 		{ .line = "volume set v user=you --secret-stdin",
 		  .input = "password=geheim\n",
 		  .script = { { "{\"do\":\"command\",\"secret\":\"password=geheim\\n\","
@@ -291,16 +294,16 @@ static void test_volume_grow(void)
 		{ .line = "volume grow v",
 		  .script = { VOLUME_V("0", "0", "4096", ""), GROWS_V,
 			      VOLUME_V("1", "1", "4096", "") },
-		  .err = "v is as large as its LUN already: 4 GiB; make the LUN larger on the "
-			 "array first\n" },
+		  .err = "v already fills its LUN (4 GiB); enlarge the LUN on the array first\n" },
 		{ .line = "volume grow v --no-wait",
 		  .script = { VOLUME_V("0", "0", "4096", ""), GROWS_V },
-		  .err = "v grows when all nodes see how large its LUN is\n" },
+		  .err = "v will grow once all nodes see the new size of its LUN\n" },
 		{ .line = "volume grow v --timeout 3s",
 		  .script = { VOLUME_V("0", "0", "4096", ""), GROWS_V,
 			      VOLUME_V("1", "0", "4096", N3_WAITS), AGAIN },
 		  .exit = 6,
-		  .err = "v has not grown yet: n3: this node sees 4 GiB; this goes on by itself" },
+		  .err = "v has not grown yet: n3: this node sees 4 GiB; the cluster keeps "
+			 "trying" },
 		{ .line = "volume grow v",
 		  .script = { VOLUME_V("0", "0", "4096", ""),
 			      { "{\"do\":\"command\",\"command\":{\"volume_set\":{}}}",
@@ -316,7 +319,7 @@ static void test_volume_grow(void)
 		  .out = "grows  waits for n3\n" },
 		{ .line = "volume show v",
 		  .script = { VOLUME_V("1", "1", "4096", ",\"waits_for\":\"w\"") },
-		  .out = "waits  its mount may wait until volume w is taken over as well" },
+		  .out = "waits  mounting it may have to wait until volume w is also taken over" },
 		{ .line = "volume show v",
 		  .script = { VOLUME_V("1", "1", "4096", "") },
 		  .out = "size  4 GiB\n",
@@ -357,7 +360,7 @@ static void test_node_member(void)
 		  .err = "n2 is added\n" },
 		{ .line = "node add n4", .exit = 2, .err = "the node needs an address" },
 		{ .line = "node add n4 --address a --id 65", .exit = 2,
-		  .err = "'65' is no node id: give Corosync's nodeid, 1 to 64" },
+		  .err = "'65' is not a valid node ID: specify the Corosync nodeid, from 1 to 64" },
 		{ .line = "node remove n4",
 		  .script = { { "{\"do\":\"command\",\"command\":{\"node_remove\":{\"name\":"
 				"\"n4\"}}}",
@@ -429,11 +432,12 @@ static void test_start_failed(void)
 				{ OK("{\"state\":\"stopped\","
 				     "\"retry\":{\"try\":3,\"of\":6,\"in_ms\":9000}}") } } },
 		  .exit = 1,
-		  .err = "clusterctl: web1 is in the cluster now, but its first start failed "
+		  .err = "clusterctl: web1 was added to the cluster, but its first start failed "
 			 "(operation 9):\n"
-			 "  n1: no bridge\n  n2: no disk\n"
-			 "The cluster goes on: tries again in 9 s (try 3 of 6).\n"
-			 "How it stands: clusterctl vm show web1. To take it out: clusterctl vm "
+			 "  n1: no bridge\n"
+			 "  n2: no disk\n"
+			 "The cluster keeps trying: retrying in 9 s (attempt 3 of 6).\n"
+			 "To check the VM: clusterctl vm show web1. To remove it: clusterctl vm "
 			 "stop web1, then clusterctl vm remove web1\n" },
 		{ .line = "vm start web1 --json",
 		  .script = { { "{\"do\":\"command\"}", { OK("{\"op\":9}") } },
@@ -442,10 +446,11 @@ static void test_start_failed(void)
 			      { "{\"do\":\"vm\"}", { OK("{\"state\":\"failed\"}") } } },
 		  .exit = 1,
 		  .out = "\"not_started\": [\n    \"n2: no disk\"\n  ]\n}\n",
-		  .err = "clusterctl: web1 was not started (operation 9):\n  n2: no disk\n"
-			 "It is not tried again by itself: mend the cause, then clusterctl vm "
-			 "start web1\n",
-		  .not_err = "in the cluster now" },
+		  .err = "clusterctl: web1 was not started (operation 9):\n"
+			 "  n2: no disk\n"
+			 "The start is not retried automatically: fix the cause, then run "
+			 "clusterctl vm start web1\n",
+		  .not_err = "added to the cluster" },
 		/* Both of a cluster's nodes miss a disk: one line, without libvirt's words. */
 		{ .line = "operation wait 9",
 		  .script = { { "{\"do\":\"operation\"}",
@@ -490,13 +495,13 @@ static void test_start_failed(void)
 			      { "{\"do\":\"vm\"}", { NO("no-such", "gone") } } },
 		  .exit = 1,
 		  .err = "web1 was not started (operation 9):\n  n2: no disk\n",
-		  .not_err = "It is" },
+		  .not_err = "\nThe " },
 		{ .line = "operation wait 9",
 		  .script = { { "{\"do\":\"operation\"}", { START_FAILED } },
 			      { "{\"do\":\"events\"}", { OK("[]") } },
 			      { "{\"do\":\"vm\"}", { OK("{\"state\":\"stopped\"}") } } },
 		  .exit = 1,
-		  .err = "no disk\nIt is started as soon as that is possible.\n" },
+		  .err = "no disk\nThe VM will be started as soon as possible.\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -541,7 +546,7 @@ static void test_plan(void)
 		{ .line = "vm start web1 --no-wait",
 		  .script = { { "{\"command\":{\"vm_want\":{\"name\":\"web1\"}}}",
 				{ OK("{\"op\":9,\"text\":\"\"," LOSES "}") } } },
-		  .err = "Warning: if n1 died, db would have no place\noperation 9 has begun" },
+		  .err = "Warning: if n1 died, db would have no place\noperation 9 has started" },
 		{ .line = "vm start web1 --plan",
 		  .script = { { "{\"command\":{\"vm_want\":{\"name\":\"web1\"}},\"plan\":true}",
 				{ OK(FORETOLD) } } },
@@ -578,7 +583,8 @@ static void test_plan(void)
 				{ OK("{\"xml\":\"<domain><features><hyperv mode='passthrough'/>"
 				     "</features></domain>\"}") } },
 			      { ASKS_MOVE "true}}}", { NO("busy", "a migration waits") } } },
-		  .exit = 1, .err = "name the features one by one.\nclusterctl: a migration waits",
+		  .exit = 1, .err = "list the features individually.\n"
+				    "clusterctl: a migration waits",
 		  .not_err = "would be on" },
 	};
 
@@ -599,15 +605,15 @@ static void test_fence_names(void)
 		  .script = { ASKS_BMC1, { "{\"do\":\"nodes\"}", { OK(NODES) } },
 			      { "{\"command\":{\"fence_test\":{\"name\":\"bmc1\",\"node\":1}}}",
 				{ OK("{\"op\":3}") } } },
-		  .err = "operation 3 has begun" },
+		  .err = "operation 3 has started" },
 		{ .line = "fence test n2",
 		  .script = { ASKS_BMC1 },
 		  .exit = 2,
-		  .err = "n2 has several fence devices: say which of a, b" },
+		  .err = "n2 has several fence devices: specify one of a, b" },
 		{ .line = "fence test nope",
 		  .script = { ASKS_BMC1, ASKS_BMC1 },
 		  .exit = 3,
-		  .err = "there is no fence device 'nope'; there is bmc1, a, b" },
+		  .err = "there is no fence device 'nope'; available devices: bmc1, a, b" },
 		{ .line = "fence set n1 ip=10.0.0.2 --no-test",
 		  .script = { ASKS_BMC1, { "{\"do\":\"fence-set\",\"name\":\"bmc1\"}",
 					   { OK("{\"record\":6}") } } },
@@ -625,11 +631,11 @@ static void test_what_follows(void)
 		  .script = { { "{\"command\":{\"node_resume\":{\"name\":\"n2\"}}}", { OK("{}") } },
 			      { "{\"do\":\"node\",\"name\":\"n2\"}",
 				{ OK("{\"state\":\"off\",\"state_text\":\"off\"}") } } },
-		  .err = "But it is not up now (off)" },
+		  .err = "However, the node is not up (off)" },
 		{ .line = "node resume n2",
 		  .script = { { "{\"command\":{\"node_resume\":{\"name\":\"n2\"}}}", { OK("{}") } },
 			      { "{\"do\":\"node\"}", { OK("{\"state\":\"up\"}") } } },
-		  .err = "n2 takes VMs again\n",
+		  .err = "n2 accepts VMs again\n",
 		  .not_err = "not up" },
 		{ .line = "vm remove web1",
 		  .script = { { "{\"do\":\"vm\",\"name\":\"web1\"}",
@@ -638,7 +644,7 @@ static void test_what_follows(void)
 				     "{\"source\":\"/srv/x.iso\",\"cdrom\":true}]}}") } },
 			      { "{\"command\":{\"vm_remove\":{\"name\":\"web1\"}}}",
 				{ OK("{}") } } },
-		  .err = "web1 is removed; its disks stay\nIts disks: /srv/a/web1/vda.raw\n" },
+		  .err = "web1 is removed; its disks are kept\nIts disks: /srv/a/web1/vda.raw\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -654,28 +660,31 @@ static void test_fence_tests(void)
 				"\"bmc1\",\"node\":0}}}",
 				{ OK("{\"op\":3}") } },
 			      { "{\"do\":\"operation\"}", { TESTED("done", "on") } } },
-		  .err = "bmc1: n1 is on (139 ms, asked from n2); it can prove that n1 is dead\n" },
+		  .err = "bmc1: n1 is on (139 ms, queried from n2); after a failure, the device "
+			 "can prove that n1 is dead\n" },
 		{ .line = "fence test bmc1 --seen",
 		  .script = { ASKS_BMC1,
 			      { "{\"do\":\"command\",\"command\":{\"fence_test\":{\"name\":"
 				"\"bmc1\",\"node\":0,\"seen\":true}}}",
 				{ OK("{\"op\":3}") } },
 			      { "{\"do\":\"operation\"}", { TESTED("done", "on") } } },
-		  .err = "bmc1: n1 is on (139 ms, asked from n2); it can prove that n1 is dead\n" },
+		  .err = "bmc1: n1 is on (139 ms, queried from n2); after a failure, the device "
+			 "can prove that n1 is dead\n" },
 		{ .line = "operation wait 3",
 		  .script = { { "{\"do\":\"operation\"}", { TESTED("done", "off") } } },
-		  .err = "bmc1: n1 was off (139 ms, asked from n2); it could prove then that n1 is "
-			 "dead\n" },
+		  .err = "bmc1: n1 was off (139 ms, queried from n2); at that time, the device "
+			 "could have proved that n1 was dead after a failure\n" },
 		{ .line = "operation wait 3", /* and its device is not there any more */
 		  .script = { { "{\"do\":\"operation\"}", { TESTED_BY("", "done", "on") } } },
-		  .err = "A device that was removed since: n1 was on (139 ms, asked from n2); it "
-			 "could prove then that n1 is dead\n" },
+		  .err = "A device that has since been removed: n1 was on (139 ms, queried from "
+			 "n2); at that time, it could have proved that n1 was dead after a "
+			 "failure\n" },
 		{ .line = "fence test bmc1",
 		  .script = { ASKS_BMC1, { "{\"do\":\"command\"}", { OK("{\"op\":3}") } },
 			      { "{\"do\":\"operation\"}", { TESTED("failed", "no route") } } },
 		  .exit = 1,
-		  .err = "clusterctl: the test of bmc1 for n1 failed (139 ms, asked from "
-			 "n2): no route; it cannot prove that n1 is dead\n" },
+		  .err = "clusterctl: the test of bmc1 for n1 failed (139 ms, queried from n2): no "
+			 "route; the device cannot prove that n1 is dead\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -696,13 +705,14 @@ static void test_vm_accept(void)
 		  .input = "web1\n",
 		  .script = { NOT_LOOKED("\"n2\",\"n3\"") },
 		  .exit = 1,
-		  .err = "about web1 was heard of n2, n3. If it runs there it will run twice, and "
-			 "two guests write to its disks: look there first (virsh list).\nNothing "
-			 "was changed: --yes" },
+		  .err = "of web1 has not been reported by n2, n3. If the VM is running there, it "
+			 "will run twice and both guests will write to its disks: check there "
+			 "first (virsh list).\n"
+			 "Nothing was changed: use --yes" },
 		{ .line = "vm accept web1",
 		  .script = { NOT_LOOKED("\"n2\"") },
 		  .exit = 1,
-		  .err = "Nothing was changed: --yes" },
+		  .err = "Nothing was changed: use --yes" },
 		{ .line = "vm accept --not-running --yes web1",
 		  .script = { NOT_LOOKED("\"n2\""), VOUCHES("not-running") },
 		  .err = "accepted\n" },
@@ -744,18 +754,20 @@ static void test_cluster_upgrade(void)
 		  .input = "y\n",
 		  .script = { AT_LEVEL("2", "2") },
 		  .exit = 1,
-		  .err = "level from 1 to 2. There is no way back: a clusterd that does not know "
-			 "it takes part no more.\nNothing was changed: --yes" },
+		  .err = "level from 1 to 2. It cannot be undone: a clusterd that does not support "
+			 "the new level can no longer be a member.\n"
+			 "Nothing was changed: use --yes" },
 		{ .line = "cluster upgrade --yes",
 		  .script = { AT_LEVEL("1", "1") },
 		  .exit = 1,
-		  .err = "The cluster is at feature level 1 already; a higher one is not known to "
-			 "all nodes:\nn2 knows levels up to 1: install a newer clusterd there "
-			 "(--leave-behind n2 does without it)\n" },
+		  .err = "The cluster is already at feature level 1; not all nodes support a "
+			 "higher level:\n"
+			 "n2 supports levels up to 1: install a newer clusterd there, or use "
+			 "--leave-behind n2 to upgrade without that node\n" },
 		{ .line = "cluster upgrade --yes --leave-behind nope",
 		  .script = { AT_LEVEL("1", "1"), ASKS_NODES },
 		  .exit = 3,
-		  .err = "there is no node 'nope'; clusterctl node list shows all\n" },
+		  .err = "there is no node 'nope'; see clusterctl node list\n" },
 		{ .line = "cluster upgrade --yes --json --leave-behind n2 --leave-behind nope",
 		  .script = { AT_LEVEL("2", "2"), ASKS_NODES },
 		  .exit = 3,
@@ -786,12 +798,14 @@ static void test_fence_add(void)
 		  .script = { ADDS_DEVICE, ASKS_NODES, BEGINS_TEST("1"),
 			      ENDS_TEST("failed", "Unable to connect/login to fencing device") },
 		  .exit = 1,
-		  .err = "dead\nCheck address, user name and password, and whether the device lets "
-			 "this user in that way (SSH, telnet, HTTPS; on a BMC IPMI over LAN)\n"
-			 "bmc is recorded, but protects nothing until it is mended: put that right "
-			 "and clusterctl fence test bmc, or, if it was told something wrong, "
-			 "clusterctl fence set bmc KEY=VALUE, and --ask-secret if it has a "
-			 "password: none was given\n" },
+		  .err = "dead\n"
+			 "Check the address, user name and password, and that the device allows "
+			 "this user to log in over this protocol (SSH, telnet, HTTPS, or IPMI over "
+			 "LAN on a BMC)\n"
+			 "bmc was saved, but gives no protection until it works: fix the problem "
+			 "and run clusterctl fence test bmc. If a parameter is wrong, run "
+			 "clusterctl fence set bmc KEY=VALUE. No password was given: add "
+			 "--ask-secret if the device needs one\n" },
 		{ .line = "fence add bmc fence_x --node n1 --secret-stdin",
 		  .input = "password=x\n",
 		  .script = { ADDS_DEVICE, ASKS_NODES, BEGINS_TEST("1"),
@@ -802,40 +816,42 @@ static void test_fence_add(void)
 		  .script = { ADDS_DEVICE, ASKS_NODES, BEGINS_TEST("1"), ENDS_TEST("done", "on"),
 			      ASKS_NODES, BEGINS_TEST("2"), ENDS_TEST("failed", "no route") },
 		  .exit = 1,
-		  .err = "bmc is recorded, but protects nothing on n2 until it is mended: put that "
-			 "right and clusterctl fence test bmc n2, or, if " },
+		  .err = "bmc was saved, but gives no protection on n2 until it works: fix the "
+			 "problem and run clusterctl fence test bmc n2. If " },
 		{ .line = "fence add bmc fence_x --node n1 --json",
 		  .script = { ADDS_DEVICE, ASKS_NODES, BEGINS_TEST("1"),
 			      ENDS_TEST("failed", "no route") },
 		  .exit = 1,
 		  .out = "{\n  \"record\": 5,\n  \"tests\": [\n    {\n      \"node\": \"n1\",\n"
 			 "      \"op\": 3,\n      \"operation\": {\n        \"id\": 3,",
-		  .err = "bmc is recorded" },
+		  .err = "bmc was saved" },
 		{ .line = "fence add bmc fence_x --node n1 --no-test",
 		  .script = { ADDS_DEVICE },
-		  .err = "bmc is added; it protects nothing until it is tested: clusterctl fence "
-			 "test bmc\n" },
+		  .err = "bmc is added, but gives no protection until it is tested: run clusterctl "
+			 "fence test bmc\n" },
 		{ .line = "fence add bmc fence_x --node n1 --no-test --json",
 		  .script = { ADDS_DEVICE },
 		  .out = "{\n  \"record\": 5\n}\n",
 		  .err = "bmc is added" },
 		{ .line = "fence add bmc fence_x --node n1 --no-wait",
 		  .script = { ADDS_DEVICE, ASKS_NODES, BEGINS_TEST("1") },
-		  .err = "bmc is added\noperation 3 has begun; not waiting for it\n",
-		  .not_err = "nothing" },
+		  .err = "bmc is added\noperation 3 has started; not waiting for it\n",
+		  .not_err = "no protection" },
 		/* The device is there, and whether it is any good is not known. */
 		{ .line = "fence add bmc fence_x --node n1 --node n2 --json",
 		  .script = { ADDS_DEVICE, ASKS_NODES,
 			      { "{\"do\":\"command\"}", { NO("no-quorum", "1 of 3") } } },
 		  .exit = 5,
 		  .out = "\"error\": {\n        \"code\": \"no-quorum\",",
-		  .err = "bmc is added\nbmc is recorded, but protects nothing until it is tested: "
-			 "clusterctl fence test bmc\nclusterctl: 1 of 3\n" },
+		  .err = "bmc is added\n"
+			 "bmc was saved, but gives no protection until it is tested: run "
+			 "clusterctl fence test bmc\n"
+			 "clusterctl: 1 of 3\n" },
 		{ .line = "fence add bmc fence_x --node n1",
 		  .script = { { "{\"do\":\"fence-add\"}", { NO("exists", "there is one") } } },
 		  .exit = 1,
 		  .err = "clusterctl: there is one\n",
-		  .not_err = "recorded" },
+		  .not_err = "was saved" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -866,11 +882,11 @@ static void test_fence_set(void)
 			      ASKS_NODES, BEGINS_TEST("1"), ENDS_TEST("done", "on"),
 			      ASKS_NODES, BEGINS_TEST("2"), ENDS_TEST("failed", "no route") },
 		  .exit = 1,
-		  .err = "bmc is recorded, but protects nothing on n2 until it is mended" },
+		  .err = "bmc was saved, but gives no protection on n2 until it works" },
 		{ .line = "fence set bmc ip=10.0.0.2 --no-test",
 		  .script = { ASKS_FENCES, { "{\"do\":\"fence-set\"}", { OK("{\"record\":6}") } } },
-		  .err = "bmc is changed; it protects nothing until it is tested: clusterctl fence "
-			 "test bmc\n" },
+		  .err = "bmc is changed, but gives no protection until it is tested: run "
+			 "clusterctl fence test bmc\n" },
 		{ .line = "fence set nope ip=10.0.0.2",
 		  .script = { ASKS_FENCES, ASKS_FENCES },
 		  .exit = 3,
@@ -911,7 +927,7 @@ static void test_changes(void)
 		  .err = "web1 is off\n" },
 		{ .line = "vm stop web1 --no-wait",
 		  .script = { { "{\"do\":\"command\"}", { OK("{\"op\":9}") } } },
-		  .err = "operation 9 has begun" },
+		  .err = "operation 9 has started" },
 		{ .line = "vm stop web1 --json",
 		  .script = { { "{\"do\":\"command\"}", { OK("{\"op\":9}") } },
 			      { "{\"do\":\"operation\"}", { DONE("9") } } },
@@ -932,14 +948,16 @@ static void test_changes(void)
 			      { "{\"do\":\"vm\",\"name\":\"web1\"}",
 				{ OK("{\"state\":\"running\",\"owner_name\":\"n1\"}") } } },
 		  .exit = 1,
-		  .err = "at 'x:16509'\nweb1 stays on n1\nCheck that libvirt on n2 is reached "
-			 "from n1; another address: clusterctl node set n2 address=ADDRESS\n" },
+		  .err = "at 'x:16509'\n"
+			 "web1 stays on n1\n"
+			 "Check that libvirt on n2 is reachable from n1. To use another address: "
+			 "clusterctl node set n2 address=ADDRESS\n" },
 		{ .line = "vm stop web1",
 		  .script = { { "{\"do\":\"command\"}", { OK("{\"op\":9}") } },
 			      { "{\"do\":\"operation\"}",
 				{ OK("{\"id\":9,\"outcome\":\"unknown\"}") } } },
 		  .exit = 6,
-		  .err = "not known" },
+		  .err = "unknown outcome" },
 		{ .line = "vm cancel web1",
 		  .script = { { "{\"do\":\"command\",\"command\":{\"vm_cancel\":{\"name\":"
 				"\"web1\"}}}",
@@ -1029,9 +1047,11 @@ static void test_changes(void)
 				{ OK("{\"op\":4}") } },
 			      { "{\"do\":\"operation\",\"operation\":4}",
 				{ TESTED("done", "on") } } },
-		  .err = "bmc is added\nbmc1: n1 is on (139 ms, asked from n2); it can prove that "
-			 "n1 is dead\nbmc1: n1 is on",
-		  .not_err = "nothing" },
+		  .err = "bmc is added\n"
+			 "bmc1: n1 is on (139 ms, queried from n2); after a failure, the device "
+			 "can prove that n1 is dead\n"
+			 "bmc1: n1 is on",
+		  .not_err = "no protection" },
 		{ .line = "operation cancel 9",
 		  .script = { { "{\"do\":\"operation\",\"operation\":9}",
 				{ OK("{\"id\":9,\"vm_name\":\"web1\",\"outcome\":\"running\"}") } },
@@ -1041,7 +1061,7 @@ static void test_changes(void)
 			      { "{\"do\":\"operation\"}",
 				{ OK("{\"id\":9,\"outcome\":\"done\"}") } } },
 		  .exit = 1,
-		  .err = "was done before it could be cancelled" },
+		  .err = "finished before it could be cancelled" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -1124,7 +1144,7 @@ static void test_timeout(void)
 	waitpid(daemon, &status, 0);
 	CU_ASSERT_EQUAL(outcome.exit, 6);
 	CU_ASSERT_TRUE(outcome.took_ms >= 2900);
-	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.err, "has not ended within 3 s"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.err, "did not finish within 3 s"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(outcome.err, "clusterctl operation wait 9"));
 	outcome_free(&outcome);
 }

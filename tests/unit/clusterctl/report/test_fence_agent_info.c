@@ -137,7 +137,8 @@ static void test_start_advice(void)
 	} cases[] = {
 		{ "operation failed: Unable to find any firmware to satisfy 'efi'", "ovmf" },
 		{ "Unable to find 'swtpm' binary in $PATH: No such file or directory", "swtpm" },
-		{ "invalid argument: could not find capabilities for domaintype=kvm ", "no KVM" },
+		{ "invalid argument: could not find capabilities for domaintype=kvm ",
+		  "KVM is not available" },
 		{ "internal error: process exited while connecting to monitor", NULL },
 	};
 

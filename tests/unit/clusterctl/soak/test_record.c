@@ -57,14 +57,15 @@ static void test_plan(void)
 		.nodes = json_pack("[{s:s}]", "name", "n1"), .cuts = json_array()
 	};
 
-	CU_ASSERT(plan_says(&plan, "moves are NOT TESTED") && !plan_says(&plan, "They move"));
+	CU_ASSERT(plan_says(&plan, "migration is NOT TESTED") && !plan_says(&plan,
+									 "The guests migrate"));
 	json_array_append_new(plan.nodes, json_pack("{s:s}", "name", "n2"));
 	CU_ASSERT(plan_says(&plan, "all 2 pairs") && !plan_says(&plan, "NOT TESTED"));
 	plan.iso = mem_strdup("live.iso");
 	CU_ASSERT(plan_says(&plan, "live.iso; its writes and pauses are not checked"));
 	CU_ASSERT_FALSE(plan_says(&plan, "maintenance"));
 	plan.has_maintenance = true;
-	CU_ASSERT(plan_says(&plan, "Warning: a maintenance is not over"));
+	CU_ASSERT(plan_says(&plan, "Warning: a maintenance run has not finished"));
 }
 
 UNIT_MAIN("clusterctl/soak/record", { "report", test_report }, { "plan", test_plan },

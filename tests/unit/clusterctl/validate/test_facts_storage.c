@@ -124,10 +124,10 @@ static void test_verdicts(void)
 		{ .volume = VOLUME_OF(",'state':'offline'"), .luns = { "", "", "" } },
 
 		{ .luns = { NULL, "" }, .said = { "storage.luns fail n2: n2: data1: naa.60 is not "
-						  "seen" } },
+						  "visible" } },
 		{ .luns = { NULL, NULL, LUN_OF("naa.61", "1000", UP DATA1) },
-		  .said = { "storage.luns fail n3: n3: data1: it is on naa.61 here, and not on "
-			    "naa.60" } },
+		  .said = { "storage.luns fail n3: n3: data1: on this node the volume is on naa.61 "
+			    "instead of naa.60" } },
 		/* That one is for two of them. */
 		{ .volume = VOLUME_OF(",'nodes':[1,2]"), .luns = { NULL, NULL, "" } },
 
@@ -154,8 +154,8 @@ static void test_verdicts(void)
 		  .said = { "storage.cache fail n2: data1: write back on n1, n3; data1: write "
 			    "through on n2" } },
 		{ .luns = { LUN_OF("naa.60", "1000", UP DATA1 ",'no_abort':true") },
-		  .said = { "storage.abort warn n1: n1: data1: the array has no PREEMPT AND "
-			    "ABORT" } },
+		  .said = { "storage.abort warn n1: n1: data1: the array does not support PREEMPT "
+			    "AND ABORT" } },
 
 		/* LUNs that could become volumes; disks of one node are its own affair. */
 		{ .luns = { FREE("50", ""), FREE("50", "") } },
@@ -166,15 +166,15 @@ static void test_verdicts(void)
 
 		{ .counted = { BEATS("30", "1 2 3"), BEATS("30", "1 2 3"), BEATS("30", "1 2 3") } },
 		{ .counted = { BEATS("30", "1 2"), BEATS("30", "1 2"), BEATS("30", "3") },
-		  .said = { "storage.shared fail n1 n2 n3: n1, n2: data1: what n3 writes is not "
-			    "seen here; n3: data1: what n1 writes is not seen here; n3: data1: "
-			    "what n2 writes is not seen here" } },
+		  .said = { "storage.shared fail n1 n2 n3: n1, n2: data1: writes by n3 are not "
+			    "visible on this node; n3: data1: writes by n1 are not visible on this "
+			    "node; n3: data1: writes by n2 are not visible on this node" } },
 		/* One has just begun, and another one looks for none. */
 		{ .counted = { BEATS("30", "1 3"), BEATS("9", "2"), BEATS("30", "1 3") } },
 		{ .counted = { BEATS("30", ""), BEATS("30", "1 2") } },
 		{ .counted = { COUNTED("typical", "400") "," COUNTED("slow", "499999"),
 			       COUNTED("typical", "900") "," COUNTED("slow", "512000") },
-		  .said = { "storage.slow warn n2: n2: data1: 512 ms for 1 of 100 writes" } },
+		  .said = { "storage.slow warn n2: n2: data1: 512 ms at the 99th percentile" } },
 
 		{ .volume = VOLUME_OF(",'missing_on':['n2'],'members':[{'node_name':'n2','reason':"
 				      "'no table'}]"),
@@ -189,7 +189,7 @@ static void test_verdicts(void)
 		{ .volume = "{'id':8,'name':'share','driver':'dir','state':'offline',"
 			    "'full_percent':95,'there_on':['n2'],'missing_on':['n1']}",
 		  .luns = { "", "", "" },
-		  .said = { "storage.volumes fail n1: n1: share: it is not there",
+		  .said = { "storage.volumes fail n1: n1: share: the volume is missing",
 			    "storage.space warn n2: n2: share: 95 % full" } },
 	};
 
@@ -230,14 +230,14 @@ static void test_device(void)
 	static const struct scene scenes[] = {
 		{ .line = "validate cpu --device naa.99",
 		  .exit = 2,
-		  .err = "--device is about storage, and no check of the kind 'cpu'" },
+		  .err = "--device tests storage, and is not part of the 'cpu' checks" },
 		{ .line = "validate storage --device naa.99",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } },
 			      { "{\"do\":\"devices\"}",
 				{ OK("[" SEES("n1", EMPTY) "," SEES("n2", "") "]") } } },
 		  .exit = 3,
-		  .err = "n1 sees a LUN naa.99, and it takes two nodes" },
+		  .err = "n1 sees LUN naa.99, but the test needs two nodes" },
 		/* It may have a guest that uses the LUN. */
 		{ .line = "validate storage --device naa.99",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(THREE) } },
@@ -246,32 +246,32 @@ static void test_device(void)
 				{ OK("[" SEES("n1", EMPTY) "," SEES("n2", EMPTY) ","
 				     "{\"node_name\":\"n3\",\"answered\":false}]") } } },
 		  .exit = 1,
-		  .err = "naa.99 cannot be tried out: n3 does not tell which LUNs it uses" },
+		  .err = "cannot test naa.99: n3 does not report which LUNs it uses" },
 		{ .line = "validate storage --device naa.99",
 		  .script = { BEGIN, { CHECK, { OK("[" DID("n1", "1", "done", "") ","
 						       DID("n2", "1", "unfit", "qemu has it")
 						   "]") } } },
 		  .exit = 1,
-		  .err = "naa.99 cannot be tried out: n2: qemu has it" },
+		  .err = "cannot test naa.99: n2: qemu has it" },
 		/* An answer to another turn is none. */
 		{ .line = "validate storage --device naa.99",
 		  .script = { BEGIN, { CHECK, { OK("[" DID("n1", "9", "done", "") "]") } } },
 		  .exit = 1,
-		  .err = "naa.99 cannot be tried out: n1: it does not say whether the LUN is" },
+		  .err = "cannot test naa.99: n1: the node does not report whether the LUN is" },
 		{ .line = "validate storage --device naa.99",
 		  .script = { BEGIN, FREE_FOR_ALL,
 			      { DRILL("tidy", "1", "2"),
 				{ OK("[" DID("n1", "2", "unfit", "xfs is on it") "]") } },
 			      { DRILL("leave", "1,2", "3"), { OK("[]") } } },
 		  .exit = 1,
-		  .err = "naa.99 cannot be tried out: n1: xfs is on it" },
+		  .err = "cannot test naa.99: n1: xfs is on it" },
 		{ .line = "validate storage --device naa.99",
 		  .script = { BEGIN, FREE_FOR_ALL,
 			      { "{\"do\":\"drill\"}",
 				{ OK("[" DID("n1", "2", "failed", "a key") "]") } },
 			      AGAIN, { "{\"do\":\"validation\"}", { OK("null") } } },
 		  .exit = 1,
-		  .out = "naa.99: n1 cannot take away what an earlier test has left: a key" },
+		  .out = "naa.99: n1 cannot remove the leftovers of an earlier test: a key" },
 		/* What two have found stands, also when two others cannot try it out. */
 		{ .line = "validate storage --device naa.99",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(THREE) } },
@@ -286,7 +286,7 @@ static void test_device(void)
 				{ OK("[" DID("n1", "2", "failed", "a key") "]") } },
 			      AGAIN, { "{\"do\":\"validation\"}", { OK("null") } } },
 		  .exit = 1,
-		  .out = "n1, n3: naa.99: n1 gave no answer in time (tidy)" },
+		  .out = "n1, n3: naa.99: n1 did not answer in time (tidy)" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -336,21 +336,23 @@ static void test_owners(void)
 	static const struct scene scenes[] = {
 		{ .line = "validate system --move-owners",
 		  .exit = 2,
-		  .err = "--move-owners is about storage, and no check of the kind 'system'" },
+		  .err = "--move-owners tests storage, and is not part of the 'system' checks" },
 		{ .line = "validate storage --move-owners",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
 			      { "{\"do\":\"volumes\"}",
 				{ OK("[{\"id\":7,\"name\":\"vms\",\"driver\":\"dir\"}]") } },
 			      DEVICES("10", "0", "0", "0"), END },
 		  .out = "0 failed\n",
-		  .err = "--move-owners has moved nothing: no volume is online that has an owner" },
+		  .err = "--move-owners moved nothing: no online volume has an owner" },
 		{ .line = "validate storage --move-owners",
 		  .script = { FIND(MEMBER("n2", "detached", "6")), END },
-		  .out = "n1, n2: data1: one node alone reaches it, and it takes two\n" },
+		  .out = "n1, n2: data1: only one node can reach the volume, but the test needs "
+			 "two\n" },
 		{ .line = "validate storage --move-owners",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } }, VOLUMES("n1", "1", SQUASHED),
 			      SILENT, VOLUMES("n1", "1", SQUASHED), SILENT, END },
-		  .out = "data1: n2 does not tell whether it owns it: root may not write\n" },
+		  .out = "data1: n2 does not report whether it owns the volume: root may not "
+			 "write\n" },
 		/* A user who may change nothing has begun nothing; the other findings are shown. */
 		{ .line = "validate storage --move-owners",
 		  .script = { FIND(N2), { GIVE("n1"), { NO("denied", "not for you") } }, END },
@@ -365,7 +367,7 @@ static void test_owners(void)
 			      BOTH("n1", "3"), DEVICES("13", "3", "0", "0"),
 			      DEVICES("15", "3", "0", "0"), BOTH("n1", "3"), BOTH("n1", "3"),
 			      DEVICES("15", "3", "0", "0"), END },
-		  .out = "n1, n2: data2: it is about to change its owner\n" },
+		  .out = "n1, n2: data2: the volume's owner is about to change\n" },
 		/* It goes back to whom it has by then, and what was slow before is not told. */
 		{ .line = "validate storage --move-owners",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } }, VOLUMES("n1", "1", N2),
@@ -395,7 +397,8 @@ static void test_owners(void)
 			      VOLUMES("n1", "3", MEMBER("n2", "direct", "9")),
 			      END },
 		  .exit = 1,
-		  .out = "n2: data1: it has not reached it all the time while the owner changed" },
+		  .out = "n2: data1: the node's access to the volume was interrupted while the "
+			 "owner changed" },
 		/* The volume goes back to its owner in any case. */
 		{ .line = "validate storage --move-owners",
 		  .script = { START, { GIVE("n2"), { NO("wrong-state", "n2 is gone") } },

@@ -102,16 +102,16 @@ static void test_firmware(void)
 		const char *vm, *result, *detail;
 	} cases[] = {
 		{ "'essence':{'loader':'/fw/CODE.fd'}", "warn",
-		  "n2: web1: there is no /fw/CODE.fd, its firmware" },
+		  "n2: web1: its firmware /fw/CODE.fd is missing" },
 		{ "'essence':{'loader':'/fw/CODE.fd'},'possible_owners':[1]", "pass", "" },
 		{ "'essence':{'loader':'/fw/CODE.fd'},'no_ha':true,'owner':1", "pass", "" },
 		{ "'essence':{'loader':'/fw/CODE.fd'},'unmanaged':true", "pass", "" },
 		{ "'essence':{'loader':'/fw/OTHER.fd'}", "pass", "" },
 		{ "'essence':{},'live':{'loader':'/fw/CODE.fd'}", "warn",
-		  "n2: web1: there is no /fw/CODE.fd, the firmware with which it runs" },
+		  "n2: web1: the firmware that it is running with, /fw/CODE.fd, is missing" },
 		{ "'essence':{'nvram_template':'/fw/VARS.fd'}", "warn",
-		  "n2: web1: there is no /fw/VARS.fd, of which its first start makes its "
-		  "variables" },
+		  "n2: web1: /fw/VARS.fd is missing, which its first start needs to create the "
+		  "UEFI variables" },
 		{ "'essence':{'nvram_template':'/fw/VARS.fd'},'last_node':1", "pass", "" },
 	};
 
@@ -139,10 +139,10 @@ static void test_judged(void)
 	json_t *validation = validate(NULL);
 
 	check(validation, "system.answer", "warn",
-	      "n2: no answer in time; n3: killed by signal 9; "
-	      "n4: it could not be asked: it is off");
+	      "n2: no answer in time; n3: killed by signal 9; n4: the node could not be queried: "
+	      "it is off");
 	check(validation, "system.swap", "pass", "");
-	check(validation, "system.watchdog", "fail", "n1, n2: it is not armed");
+	check(validation, "system.watchdog", "fail", "n1, n2: the watchdog is not armed");
 	check(validation, "system.autostart", "fail", "n1: libvirt starts web1 at boot");
 	/* What n4 was before it went is nobody's trouble, nor is the way to it. */
 	check(validation, "inventory.kernel", "pass", "6.1 on n1, n2");
@@ -157,15 +157,15 @@ static void test_judged(void)
 	/* n1 has made another one since it has told the cluster what it has. */
 	check(validation, "network.bridges", "warn", "n2 lacks br1");
 	check(validation, "inventory.kvm", "pass", "");
-	check(validation, "fencing.answer", "fail", "n1: bmc1 asked from n2: no <route>");
+	check(validation, "fencing.answer", "fail", "n1: bmc1 queried from n2: no <route>");
 	check(validation, "fencing.proofs", "fail", "n1: none; n2: none; n4: none");
 	json_decref(validation);
 
 	validation = validate("n3");
 	check(validation, "system.autostart", "pass", "");
 	check(validation, "system.answer", "warn",
-	      "n2: no answer in time; n3: killed by signal 9; "
-	      "n4: it could not be asked: it is off");
+	      "n2: no answer in time; n3: killed by signal 9; n4: the node could not be queried: "
+	      "it is off");
 	json_decref(validation);
 }
 
@@ -331,11 +331,11 @@ static void test_command(void)
 	static const struct scene scenes[] = {
 		{ .line = "validate nothing",
 		  .exit = 2,
-		  .err = "there are no checks of the kind 'nothing', only: all, system, inventory, "
-			 "cpu, fencing, storage, network" },
+		  .err = "there are no checks of the kind 'nothing'; choose from: all, system, "
+			 "inventory, cpu, fencing, storage, network" },
 		{ .line = "validate cpu --speed",
 		  .exit = 2,
-		  .err = "--speed is about the network, and no check of the kind 'cpu'" },
+		  .err = "--speed tests the network, and is not part of the 'cpu' checks" },
 		{ .line = "validate system --node n7",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
 			      { "{\"do\":\"nodes\"}", { OK(TWO) } } },
@@ -353,8 +353,8 @@ static void test_command(void)
 		  .out = "n2     n2: 5000 MiB are swapped out\n" },
 		{ .line = "validate cpu --switch n1",
 		  .exit = 2,
-		  .err = "--switch is about fencing, and no check of the kind 'cpu': clusterctl "
-			 "validate fencing --switch n1" },
+		  .err = "--switch tests fencing, and is not part of the 'cpu' checks: run "
+			 "clusterctl validate fencing --switch n1" },
 		{ .line = "validate fencing --switch n9",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
 			      { "{\"do\":\"nodes\"}", { OK(TWO) } } },
@@ -363,7 +363,7 @@ static void test_command(void)
 		{ .line = "validate fencing --switch n1 --yes n2",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } } },
 		  .exit = 2,
-		  .err = "--yes takes 'n1' here, not 'n2'" },
+		  .err = "--yes must be followed by 'n1', not 'n2'" },
 		{ .line = "validate fencing --switch n2 --yes n2",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
 			      { "{\"do\":\"nodes\"}", { OK(TWO) } },
@@ -409,7 +409,7 @@ static void test_command(void)
 			      { "{\"do\":\"hosts\"}", { OK("[" HOST("n1", "0") "]") } },
 			      { "{\"do\":\"validation\"}", { OK("null") } } },
 		  .exit = 1,
-		  .out = "n2     n2: it did not on ",
+		  .out = "n2     n2: the test failed on ",
 		  .err = "n2 was not reset" },
 		/* What loads the network is only done when somebody wants it. */
 		{ .line = "validate network --speed",
@@ -454,7 +454,7 @@ static void test_command(void)
 			      { "{\"do\":\"nodes\"}", { OK(PROVEN) } },
 			      { "{\"do\":\"validation\"}", { OK("null") } } },
 		  .exit = 1,
-		  .out = "n1     n1: strip asked from n2: no route\n" },
+		  .out = "n1     n1: strip queried from n2: no route\n" },
 		/* It was busy for a moment. */
 		{ .line = "validate fencing",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
@@ -469,7 +469,7 @@ static void test_command(void)
 			      { "{\"do\":\"validation\"}", { OK("null") } } },
 		  .exit = 1,
 		  .out = "n2: none",
-		  .not_out = "strip asked from" },
+		  .not_out = "strip queried from" },
 		/* One that is slow is waited for, and not asked a second time beside that. */
 		{ .line = "validate fencing",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
@@ -482,7 +482,7 @@ static void test_command(void)
 			      { "{\"do\":\"validation\"}", { OK("null") } } },
 		  .exit = 1,
 		  .out = "n2: none",
-		  .not_out = "strip asked from" },
+		  .not_out = "strip queried from" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -509,7 +509,7 @@ static void test_if_due(void)
 	const struct scene scenes[] = {
 		{ .line = "validate system --if-due",
 		  .exit = 2,
-		  .err = "--if-due is about all checks of all nodes: leave out system" },
+		  .err = "--if-due runs all checks on all nodes: omit system" },
 		{ .line = "validate --if-due",
 		  .script = { NO_SOAK, NIGHTLY("no") },
 		  .err = "nothing to do: validate.nightly is not set to yes" },
@@ -520,17 +520,17 @@ static void test_if_due(void)
 		{ .line = "validate --if-due",
 		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { hour_ago } } },
-		  .err = "nothing to do: the last validation is not 12 hours old" },
+		  .err = "nothing to do: the last validation is less than 12 hours old" },
 		/* By the clock of another node. */
 		{ .line = "validate --if-due",
 		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { soon } } },
-		  .err = "nothing to do: the last validation is not 12 hours old" },
+		  .err = "nothing to do: the last validation is less than 12 hours old" },
 		/* Two nodes at the same time are one too many; none is one too few. */
 		{ .line = "validate --if-due",
 		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("2"),
 			      { "{\"do\":\"validation\"}", { day_ago } } },
-		  .err = "nothing to do: that is up to the leader" },
+		  .err = "nothing to do: only the leader runs the nightly validation" },
 		{ .line = "validate --if-due",
 		  .script = { NO_SOAK, NIGHTLY("yes"), LEADER("1"),
 			      { "{\"do\":\"validation\"}", { day_ago } },

@@ -110,7 +110,8 @@ static void test_warnings(void)
 	static const struct {
 		const char *word, *content, *said;
 	} cases[] = {
-		{ "ip=203.0.113.5/32,gateway=198.51.100.254", NULL, "254 is outside the subnet" },
+		{ "ip=203.0.113.5/32,gateway=198.51.100.254", NULL,
+		  "254 is outside the guest's subnet" },
 		{ "ip=192.0.2.10/25,gateway=192.0.2.128", NULL, "outside" },
 		{ "ip=192.0.2.10/25,gateway=192.0.2.126", NULL, NULL },
 		{ "ip=2001:db8::10/64,gateway=2001:db8:0:1::1", NULL, "outside" },
@@ -118,7 +119,7 @@ static void test_warnings(void)
 		{ "user-data=", CONFIG "users:\n\t- name: a\n", "line 3 of user-data has a tab" },
 		{ "user-data=", CONFIG "a: b\t\r\n", "line 2 of user-data has a tab" },
 		{ "user-data=", CONFIG "a:\xc2\xa0x\n", "has a no-break space" },
-		{ "user-data=", CONFIG "a:\n\xe2\x80\x83x: y\n", "a special space" },
+		{ "user-data=", CONFIG "a:\n\xe2\x80\x83x: y\n", "a special Unicode space" },
 		{ "user-data=", CONFIG "a: |\n  x\n\tb: c\n", "line 4" },
 		{ "user-data=", CONFIG "- a: |\n    x\n  b:\tc\n", "line 4" },
 		{ "user-data=", CONFIG "a: |- # make\n  all:\n\n  \tcc\nb: c\n", NULL },
@@ -153,16 +154,17 @@ static void test_refusals(void)
 		{ "ip=192.0.2.10", NULL, "with its prefix" },
 		{ "ip=192.0.2.10/33", NULL, "with its prefix" },
 		{ "ip=dhcp,gateway=192.0.2.1", NULL, "same IP version" },
-		{ "ip=192.0.2.9/24,gateway=192.0.2.1,gateway=192.0.2.2", NULL, "one gateway" },
+		{ "ip=192.0.2.9/24,gateway=192.0.2.1,gateway=192.0.2.2", NULL,
+		  "only one IPv4 gateway" },
 		{ "dns=192.0.2.53", NULL, "need ip" },
 		{ "ip=dhcp,search=a.org,hostname", NULL, "needs a value" },
 		{ "ssh-key=/nonexistent", NULL, "/nonexistent" },
 		{ "ssh-key=", "-----BEGIN OPENSSH PRIVATE KEY-----\nhush\n", "*.pub" },
 		{ "ssh-key=", "# none\n", "*.pub" },
-		{ "user-data=", "", "nothing in it" },
+		{ "user-data=", "", "the file is empty" },
 		{ "user-data=", "password: hush\n", "#cloud-config" },
-		{ "user=a,user-data=", "#cloud-config\n", "takes the place" },
-		{ "ip=dhcp,network-config=", "version: 2\n", "takes the place" },
+		{ "user=a,user-data=", "#cloud-config\n", "cannot be combined with" },
+		{ "ip=dhcp,network-config=", "version: 2\n", "cannot be combined with" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

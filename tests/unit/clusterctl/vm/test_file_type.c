@@ -46,9 +46,11 @@ static void test_judged(void)
 		{ BYTES("<domstatus state='running'>"), BROUGHT_OTHER, "virsh dumpxml" },
 		{ BYTES("# virsh dumpxml web1\n<domain/>"), BROUGHT_OTHER, "before <domain" },
 		{ BYTES("d41d8cd9  web1.qcow2\n"), BROUGHT_OTHER, "\"d41d8cd9  web1.qcow2\"" },
-		{ BYTES("scsi0: Adaptec: reset\n"), BROUGHT_OTHER, "text and no disk" },
-		{ BYTES("root:$6$x:19000:0:99999:7:::\n"), BROUGHT_OTHER, "text and no disk" },
-		{ BYTES("\x14\x20\x28\x01\0\0"), BROUGHT_OTHER, "a guest of Hyper-V" },
+		{ BYTES("scsi0: Adaptec: reset\n"), BROUGHT_OTHER,
+		  "a text file, not a disk image" },
+		{ BYTES("root:$6$x:19000:0:99999:7:::\n"), BROUGHT_OTHER,
+		  "a text file, not a disk image" },
+		{ BYTES("\x14\x20\x28\x01\0\0"), BROUGHT_OTHER, "a Hyper-V configuration file" },
 		{ BYTES("VMA\0\0\0"), BROUGHT_OTHER, "vma extract" },
 		{ BYTES("\x28\xb5\x2f\xfd\0"), BROUGHT_OTHER, "unzstd" },
 	};
@@ -124,7 +126,7 @@ static void test_directory(void)
 	for (size_t i = 0; i < 3; i++)
 		put_file(directory, files[i]);
 	CU_ASSERT_EQUAL(file_type_find(directory, &nothing, &none), -EINVAL);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&none), "no guest is described in it"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&none), "it contains no VM configuration"));
 	for (size_t i = 3; i < 6; i++)
 		put_file(directory, files[i]);
 	CU_ASSERT_EQUAL(file_type_find(directory, &found, &other), 0);
@@ -133,7 +135,7 @@ static void test_directory(void)
 	CU_ASSERT_PTR_NULL(nothing);
 	put_file(directory, files[6]);
 	CU_ASSERT_EQUAL(file_type_find(directory, &nothing, &several), -EINVAL);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&several), "2 guests are described in it (.vmx)"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&several), "the configurations of 2 VMs (.vmx)"));
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
 		_cleanup_(freep) char *path = mem_printf("%s/%s", directory, files[i]);
 

@@ -13,7 +13,7 @@
 
 enum { SIZE = 1 << 20 };
 
-#define MISSING "a part of it is missing"
+#define MISSING "the image is incomplete"
 
 static int run(const char *first, ...) __attribute__((sentinel));
 static int run(const char *first, ...)

@@ -44,39 +44,43 @@ static void test_judged(void)
 
 		/* Files that somebody else wants to read. */
 		{ INFO("qcow2", BACKING("/etc/shadow", "/etc/shadow")),
-		  "it only has the changes to /etc/shadow, which does not lie beside it" },
-		{ INFO("qcow2", BACKING("../etc/shadow", "/i/../etc/shadow")), "beside it" },
-		{ INFO("qcow2", BACKING("..", "/i/..")), "beside it" },
-		{ INFO("qcow2", BACKING("sub/b", "/i/sub/b")), "beside it" },
+		  "the image contains only the changes to /etc/shadow, which is not in the same "
+		  "directory" },
+		{ INFO("qcow2", BACKING("../etc/shadow", "/i/../etc/shadow")),
+		  "in the same directory" },
+		{ INFO("qcow2", BACKING("..", "/i/..")), "in the same directory" },
+		{ INFO("qcow2", BACKING("sub/b", "/i/sub/b")), "in the same directory" },
 		{ INFO("qcow2", BACKING("json:{}", "json:{\\\"driver\\\":\\\"file\\\"}")),
-		  "beside it" },
-		{ INFO("qcow2", BACKING("nbd://192.0.2.1/", "nbd://192.0.2.1/")), "beside it" },
-		{ INFO("qcow2", ",\"backing-filename\":\"/etc/shadow\""), "beside it" },
-		{ INFO("qcow2", ",\"backing-filename\":\"\""), "a file without a name" },
-		{ INFO("qcow2", ",\"backing-filename\":7"), "a file without a name" },
+		  "in the same directory" },
+		{ INFO("qcow2", BACKING("nbd://192.0.2.1/", "nbd://192.0.2.1/")),
+		  "in the same directory" },
+		{ INFO("qcow2", ",\"backing-filename\":\"/etc/shadow\""), "in the same directory" },
+		{ INFO("qcow2", ",\"backing-filename\":\"\""), "an unnamed file" },
+		{ INFO("qcow2", ",\"backing-filename\":7"), "an unnamed file" },
 		{ INFO("qcow2", DATA("\"data-file\":\"/dev/sda\"")),
-		  "its data are in /dev/sda, which does not lie beside it" },
+		  "keeps its data in /dev/sda, which is not in the same directory" },
 		{ INFO("qcow2", DATA("\"data-file\":\"../etc/shadow\"")),
-		  "its data are in /i/../etc/shadow, which does not lie beside it" },
-		{ INFO("qcow2", DATA("\"data-file\":\"json:{}\"")), "are in json:{}, which" },
-		{ INFO("qcow2", DATA("\"data-file\":[]")), "which does not lie beside it" },
+		  "keeps its data in /i/../etc/shadow, which is not in the same directory" },
+		{ INFO("qcow2", DATA("\"data-file\":\"json:{}\"")), "its data in json:{}, which" },
+		{ INFO("qcow2", DATA("\"data-file\":[]")), "which is not in the same directory" },
 		{ INFO("vmdk", EXTENTS(EXTENT("/i/a") "," EXTENT("/dev/sda"))), "/dev/sda" },
-		{ INFO("vmdk", EXTENTS("{}")), "which does not lie beside it" },
+		{ INFO("vmdk", EXTENTS("{}")), "which is not in the same directory" },
 
 		/* Others that are not fit. */
-		{ INFO("qcow2", ",\"encrypted\":true"), "it is encrypted" },
-		{ INFO("luks", ""), "it is encrypted" },
+		{ INFO("qcow2", ",\"encrypted\":true"), "the image is encrypted" },
+		{ INFO("luks", ""), "the image is encrypted" },
 		{ INFO("qcow2", DATA("\"corrupt\":true")), "marked as damaged" },
-		{ INFO("dmg", ""), "it is a dmg image; VHD, VHDX, VMDK, VDI, qcow, qcow2, qed," },
+		{ INFO("dmg", ""),
+		  "it is a dmg image; only VHD, VHDX, VMDK, VDI, qcow, qcow2, qed," },
 		{ INFO("nbd", ""), "it is a nbd image" },
-		{ "{\"format\":\"raw\",\"virtual-size\":0}", "there is no disk in it" },
-		{ "{\"format\":\"raw\",\"virtual-size\":-1}", "there is no disk in it" },
-		{ "{\"format\":\"raw\",\"virtual-size\":\"9\"}", "there is no disk in it" },
-		{ "{\"format\":\"raw\"}", "there is no disk in it" },
-		{ "{\"virtual-size\":1048576}", "not understood" },
-		{ "[]", "not understood" },
-		{ "", "not understood" },
-		{ "{\"format\":", "not understood" },
+		{ "{\"format\":\"raw\",\"virtual-size\":0}", "the image contains no disk" },
+		{ "{\"format\":\"raw\",\"virtual-size\":-1}", "the image contains no disk" },
+		{ "{\"format\":\"raw\",\"virtual-size\":\"9\"}", "the image contains no disk" },
+		{ "{\"format\":\"raw\"}", "the image contains no disk" },
+		{ "{\"virtual-size\":1048576}", "cannot be parsed" },
+		{ "[]", "cannot be parsed" },
+		{ "", "cannot be parsed" },
+		{ "{\"format\":", "cannot be parsed" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -214,22 +218,22 @@ static void test_chains(void)
 	outside = create("outside", "qcow2", "far/base");
 	unlink(middle);
 	CU_ASSERT_EQUAL(rename(outside, middle), 0);
-	check_refused(top, "far/base, which does not lie beside it");
+	check_refused(top, "far/base, which is not in the same directory");
 
 	/* A link beside it may lead anywhere. */
 	unlink(middle);
 	CU_ASSERT_EQUAL(symlink("far/base", middle), 0);
-	check_refused(top, "is no plain file");
+	check_refused(top, "is not a regular file");
 	unlink(middle);
 	check_refused(top, "cannot be read: No such file");
 	CU_ASSERT_EQUAL(image_read(far, "nbd", &refused, &why), -EINVAL);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "its format is said to be 'nbd'"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "its format is given as 'nbd'"));
 	free(middle);
 	middle = create("web-s002.vmdk", "raw", NULL);
-	check_refused(middle, "web.vmdk, a small file that describes it");
+	check_refused(middle, "the small descriptor file web.vmdk");
 	free(middle);
 	middle = create("web-000001-delta.vmdk", "raw", NULL);
-	check_refused(middle, "web-000001.vmdk, a small file that describes it");
+	check_refused(middle, "the small descriptor file web-000001.vmdk");
 	/* A whole one may be called so. */
 	free(middle);
 	middle = create("db-s001.vmdk", "vmdk", NULL);
@@ -357,13 +361,14 @@ static void test_tool(void)
 	argv_add(&missing.words, "no-such-program-anywhere");
 	CU_ASSERT_EQUAL(subprocess_run(&missing), -ENOENT);
 	why_missing = subprocess_why(&missing, -ENOENT);
-	CU_ASSERT_STRING_EQUAL(why_missing, "no-such-program-anywhere is not installed here");
+	CU_ASSERT_STRING_EQUAL(why_missing,
+			       "no-such-program-anywhere is not installed on this machine");
 
 	argv_add_all(&slow.words, "sleep", "1000", NULL);
 	slow.limits.time_ms = 50;
 	CU_ASSERT_EQUAL(subprocess_run(&slow), -ETIMEDOUT);
 	why_slow = subprocess_why(&slow, -ETIMEDOUT);
-	CU_ASSERT_STRING_EQUAL(why_slow, "sleep did not end within 50 ms");
+	CU_ASSERT_STRING_EQUAL(why_slow, "sleep did not finish within 50 ms");
 
 	/* What it says is shown, and drives no terminal. */
 	argv_add_all(&fails.words, "sh", "-c", "printf 'bad \\033[2J\\nmore' >&2; exit 3", NULL);
