@@ -30,7 +30,7 @@ before=$(uuid)
 note "a backup"
 done_ ctl backup "$scratch/one.backup"
 has "who may read it" '^600 ' "$(stat -c '%a %s' "$scratch/one.backup")"
-refused 1 'is there already' ctl backup "$scratch/one.backup"
+refused 1 'already exists' ctl backup "$scratch/one.backup"
 has "what it says as JSON" true "$(ctl backup --force --json "$scratch/one.backup" | field 'd["index"] > 0 and d["size"] > 4096')"
 no_rest() { [[ -z $(lab exec n1 sh -c 'ls -d /var/lib/clusterd/cluster.db.copy /var/lib/clusterd/restore 2>/dev/null') ]]; }
 no_rest || fail "something is left of it"
@@ -42,16 +42,16 @@ lab service n3 stop clusterd
 lab kill n2 & lab kill n3 & wait
 until_true "n1 has no quorum" closed_on n1
 done_ ctl backup "$scratch/two.backup"
-refused 1 'another clusterd runs' daemon n1 --force-new-cluster
+refused 1 'another clusterd is already using' daemon n1 --force-new-cluster
 lab service n1 stop clusterd
 has "what would be" 'Nothing was changed' "$(daemon n1 --force-new-cluster || true)"
-refused 78 "this is cluster $cluster, and not other" daemon n1 --force-new-cluster --yes other
+refused 78 "this is cluster $cluster, not other" daemon n1 --force-new-cluster --yes other
 done_ daemon n1 --force-new-cluster --yes "$cluster"
-has "what a second one would be" 'was forced already, on n1' "$(daemon n1 --force-new-cluster || true)"
+has "what a second one would be" 'has already been forced, on n1' "$(daemon n1 --force-new-cluster || true)"
 lab service n1 start clusterd
 until_true "n1 goes on" open_on n1
 differ "the uuid" "$before" "$(uuid)"
-has "the status" 'forced anew on n1' "$(ctl status || true)"
+has "the status" 'a new cluster was forced on n1' "$(ctl status || true)"
 equal "who votes" 1 "$(voters)"
 until_true "its own guest is taken over" runs_on force-a n1
 ticks_on force-a
@@ -66,7 +66,7 @@ note "they come back: one with its old store is refused, wiped it joins"
 lab start n2
 is_foreign() { { ctl node show "$1" --json || true; } | has_message d left_out quorum.its-foreign; }
 until_true "n2 is known to be of another cluster" is_foreign n2
-has "what n2 says" 'a new cluster was forced from this one' "$(look n2 | field 'd["standing"]["why_not"]')"
+has "what n2 says" 'inactive, because a new cluster was forced on' "$(look n2 | field 'd["standing"]["why_not"]')"
 join_wiped n2
 lab start n3
 join_wiped n3
@@ -83,10 +83,10 @@ for node in n1 n2 n3; do move_away "$node"; done
 cp "$scratch/three.backup" "$scratch/cut.backup"
 truncate -s 20480 "$scratch/cut.backup"
 refused 78 'damaged' daemon n1 --restore "$scratch/cut.backup" --yes "$cluster"
-refused 78 'give --as n2' daemon n2 --restore "$scratch/three.backup"
+refused 78 'use --as n2' daemon n2 --restore "$scratch/three.backup"
 has "what would be" 'Nothing was changed' "$(daemon n1 --restore "$scratch/three.backup" || true)"
 done_ daemon n1 --restore "$scratch/three.backup" --yes "$cluster"
-refused 78 'This node has a store' daemon n1 --restore "$scratch/three.backup" --yes "$cluster"
+refused 78 'This node already has a store' daemon n1 --restore "$scratch/three.backup" --yes "$cluster"
 lab service n1 start clusterd
 until_true "n1 goes on" open_on n1
 until_true "force-a is found" runs_on force-a n1

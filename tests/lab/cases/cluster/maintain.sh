@@ -19,11 +19,11 @@ until_true "bound ticks" ticked bound 0
 guest_boot=$(boot web) node_boot=$(boot_of n2)
 
 note "bad input, a plan and a missing answer change nothing"
-refused 1 "say what is to be done" ctl maintain start --yes
-refused 1 "no time to begin" ctl maintain start --yes --run true --at 'sunday noon'
+refused 1 "nothing to do: specify" ctl maintain start --yes
+refused 1 "not a valid start time" ctl maintain start --yes --run true --at 'sunday noon'
 refused 1 "placement.losses" ctl maintain start --yes --run true --parallel 2
 refused 1 "--yes" ctl maintain start --run true </dev/null
-has "the plan" "take turns: n2, n3, n1" "$(ctl maintain start --run true --plan 2>&1)"
+has "the plan" "in turn: n2, n3, n1" "$(ctl maintain start --run true --plan 2>&1)"
 equal "the maintenance" None "$(run_of m)"
 
 note "it waits for its time; a command that fails stops it"

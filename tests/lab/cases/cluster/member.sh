@@ -14,19 +14,19 @@ boot_before=$(boot member)
 equal "who votes" "1 2 3" "$(voters)"
 
 note "what has something is not removed"
-refused 1 'up and takes VMs' ctl node remove n3
+refused 1 'up and accepts VMs' ctl node remove n3
 done_ ctl node set n1 placement=no
-refused 1 'VM member runs there, or may' ctl node remove n1
+refused 1 'VM member is or may be running there' ctl node remove n1
 done_ ctl node set n1 placement=yes
 done_ ctl node set n3 placement=no
-refused 1 'fence device bmc-n3 is for it' ctl node remove n3
+refused 1 'fence device bmc-n3 is configured for it' ctl node remove n3
 done_ ctl fence remove bmc-n3
 
 note "nor is a node with the only copy of a stopped VM's disk, or one that may run a new VM"
 lab exec n3 sh -c 'mkdir /var/lib/own && truncate -s 1M /var/lib/own/vda.raw'
 lab guest local 96 | sed 's,/clusterstorage/disks/local.raw,/var/lib/own/vda.raw,' >"$scratch/local.xml"
 done_ ctl_on n3 vm add - --stopped <"$scratch/local.xml"
-refused 1 'VM local may already run there.*vm accept --not-running' ctl node remove n3
+refused 1 'VM local may already be running there.*vm accept --not-running' ctl node remove n3
 refused 1 'it will run twice' ctl vm accept --not-running local
 done_ ctl vm accept --not-running local --yes
 others_lack() { # PATH

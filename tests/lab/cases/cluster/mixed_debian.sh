@@ -64,7 +64,7 @@ done
 note "a guest that arrives paused gets a snapshot on 13; on 12 its disks are inactive"
 done_ ctl vm pause $plain
 done_ ctl vm migrate $plain "$old"
-refused 1 'came here paused' ctl vm snapshot add $plain refused
+refused 1 'live-migrated here while paused' ctl vm snapshot add $plain refused
 done_ ctl vm resume $plain
 done_ ctl vm pause $plain
 done_ ctl vm migrate $plain "$new"
@@ -84,7 +84,7 @@ END
 until_true "$pinned runs on $new" runs_on $pinned $new
 process=$(qemu_pids $new $pinned)
 for how in --live --quick; do
-	refused 1 "$old .* has no machine type $machine" ctl vm migrate $pinned $old $how
+	refused 1 "$old .* does not support machine type $machine" ctl vm migrate $pinned $old $how
 done
 equal "what was done with it" start \
 	"$(ctl operation list --json | field "' '.join(o['kind'] for o in d if o['vm_name'] == '$pinned')")"

@@ -21,7 +21,7 @@ for node in n1 n2; do
 		"$(ctl_on $node vm list --json | field 'any(v["current"] for v in d)')"
 	differ "since when on $node" 0 "$(ctl_on $node status --json | field 'd["as_of_ms"]')"
 	other=$([[ $node == n1 ]] && echo n2 || echo n1)
-	has "what $node says of $other" 'not seen by this node now' "$(ctl_on $node node list)"
+	has "what $node says of $other" 'not visible from this node' "$(ctl_on $node node list)"
 	equal "the VM there" unknown "$(ctl_on $node vm list --json |
 		field '[v["state"] for v in d if v["owner_name"] == "'"$other"'"][0]')"
 	equal "the VM here" "unknown, running" "$(ctl_on $node vm list --json |

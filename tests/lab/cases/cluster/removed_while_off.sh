@@ -19,7 +19,7 @@ until_true "n4 is away" lost_or_off n4
 done_ ctl node confirm-dead n4 --yes n4-is-off
 done_ ctl fence remove bmc-n4
 done_ ctl node remove n4
-has "what is said of n4" 'n4 will be removed when it or n3 is back' "$(ctl node show n4)"
+has "what is said of n4" 'n4 will be removed once it or n3 is back' "$(ctl node show n4)"
 always 10 "n1 knows n4" knows n1 "1 2 3 4"
 
 lab start n3 &

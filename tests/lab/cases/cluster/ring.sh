@@ -55,12 +55,12 @@ note "a node is added while all are up, and the cluster waits for a node that ke
 lab kill n3
 until_true "n3 is away" is_away n3
 lab exec n2 sh -c 'echo "# mine" >>/etc/corosync/corosync.conf'
-refused 1 'n3 is away, and would disturb all others' ctl node add n4 --address 10.77.0.4 --id 4
+refused 1 'n3 is not up, and would disrupt the other nodes' ctl node add n4 --address 10.77.0.4 --id 4
 lab start n3
 until_true "n3 is up" up n3
 done_ ctl node add n4 --address 10.77.0.4 --id 4
 until_true "n2 says why it does not take it" rejected_by n2
-has "why n2 rejects it" 'n2 rejected it: .* was changed by hand' "$(ring_of why)"
+has "why n2 rejects it" 'n2 rejected it: .* was edited manually' "$(ring_of why)"
 knows n1 "1 2 3" || fail "n1 knows n4 before n2 could: $(known_to n1)"
 lab exec n2 mv /etc/corosync/corosync.conf /etc/corosync/corosync.conf.mine
 until_true "all three know n4" happened node.in-corosync 'node n4'

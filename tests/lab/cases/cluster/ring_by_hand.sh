@@ -21,7 +21,7 @@ for node in $(nodes); do
 done
 lab exec n1 grep -qx '.seqno_unchanged_const: 10' /etc/corosync/corosync.conf
 differ "the file" "$by_hand" "$(file_of n1 "")"
-refused 1 'already writes corosync.conf of this cluster' ctl cluster ring
+refused 1 "already manages this cluster's corosync.conf" ctl cluster ring
 equal "the processes of Corosync" "$pids" "$(for node in $(nodes); do corosync_pid "$node"; done)"
 equal "nodes that were lost" 0 "$(count_events node.lost)"
 done_ ctl vm migrate by-hand n3 --live

@@ -41,7 +41,7 @@ for node in n1 n2 n3; do
 	install_on "$node" next
 	until_true "all are up" all_up
 	[[ $node == n3 ]] ||
-		has "what an upgrade says" 'n3 knows levels up to 3' "$(ctl cluster upgrade --yes 2>&1)"
+		has "what an upgrade says" 'n3 supports levels up to 3' "$(ctl cluster upgrade --yes 2>&1)"
 	equal "the level" 3 "$(level)"
 	has "what is said of a note" '"ok": *false' "$(set_note $name hello)"
 	before=$(ticks $name)
@@ -60,7 +60,7 @@ until_true "all are up" all_up
 until_true "all know the next level" is_possible 4
 
 note "the level is raised"
-refused 1 'no way back' ctl cluster upgrade
+refused 1 'cannot be undone' ctl cluster upgrade
 equal "the level" 3 "$(level)"
 done_ ctl cluster upgrade --yes
 equal "the level" 4 "$(level)"
@@ -71,7 +71,7 @@ note "an older version comes back"
 via=n1
 install_on n3 this
 until_true "it is left out" left_out n3
-has "why" 'knows feature levels up to 3, but the cluster is at 4' "$(node_of n3 'd["why"]')"
+has "why" 'supports feature levels up to 3, but the cluster is at 4' "$(node_of n3 'd["why"]')"
 has "what it says itself" 'left out: clusterd here' "$(ctl_on n3 status || true)"
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"

@@ -34,7 +34,7 @@ max_pause=1ms begin_soak --for 1h
 until_true "it has a fault" soak_is 'd["figures"]["faults"] > 0'
 done_ ctl_on n2 validate guests stop
 soak_ends 1 failed
-has "the findings" 'has paused for' "$(result 'd["figures"]["findings"]')"
+has "the findings" 'paused for .* longer than --max-pause' "$(result 'd["figures"]["findings"]')"
 is_cleaned ""
 
 note "the next one begins right after a stop"

@@ -9,11 +9,11 @@
 
 refused 2 'from 32M to 1000G' ctl validate guests --for 1h --large 2T
 refused 1 'too little for the large guest' ctl validate guests --for 1h --large 1000G
-has "the plan" 'One more fills 64 MiB' "$(ctl validate guests --for 1h --large 64M --plan)"
+has "the plan" 'An additional guest fills 64 MiB' "$(ctl validate guests --for 1h --large 64M --plan)"
 
 begin_soak --for 1h --large 64M --move-every 1s
 large=$(basename "$(soak_folder)")-3
-until_true "it has moved" has_said "$large moved from n2 to n1 in .*; Corosync's longest delay was .* of 20 s"
+until_true "it has moved" has_said "$large moved from n2 to n1 in .*; Corosync's longest delay was .* (limit: 20 s)"
 equal "faults so far" 0 "$(soak_of 'd["figures"]["faults"]')"
 
 note "Corosync stands on the other node for more than half a token"
@@ -39,6 +39,6 @@ lab exec "$node" dd if=/dev/zero of="/proc/$(qemu_pids "$node" "$large")/mem" bs
 	conv=notrunc status=none
 signal_soak CONT
 soak_ends 1 failed
-has "the findings" "$large has found a page of its memory not as it wrote it" "$(result 'd["figures"]["findings"]')"
+has "the findings" "$large found a corrupted page in its memory" "$(result 'd["figures"]["findings"]')"
 equal "lost writes" 0 "$(result 'd["figures"]["lost_writes"]')"
 is_cleaned ""

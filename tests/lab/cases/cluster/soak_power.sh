@@ -23,14 +23,14 @@ note "a user's VM comes to the node after the plan"
 "$lab_home/lib/idle_guest.py" "$lab_dir" own | done_ ctl vm add -
 until_true "it runs" runs own
 done_ ctl vm stop own --force
-refused 1 'swapped cables' ctl validate guests --for 1h --cut n2 --yes
+refused 1 'a miswired one' ctl validate guests --for 1h --cut n2 --yes
 n3=$(boot_of n3)
 begin_soak --for 1h --cut n3 --move-every 1h
 signal_soak STOP
 done_ ctl vm set own owners=n3
 done_ ctl vm start own
 signal_soak CONT
-until_true "the cut is left out" has_said 'left out: own runs on n3'
+until_true "the cut is left out" has_said 'Skipping the power cut of n3: own is running on n3'
 
 note "the cluster refuses by itself, too"
 order_cut() {
@@ -50,8 +50,8 @@ lab exec "$node" kill -STOP "$pid"
 dd if=/dev/zero of="$folder/1.raw" bs=4k seek=1 count=512 conv=notrunc,fsync status=none
 lab exec "$node" kill -KILL "$pid"
 soak_ends 1 failed
-has "the findings" "$guest has lost writes" "$(result 'd["figures"]["findings"]')"
+has "the findings" "$guest lost writes" "$(result 'd["figures"]["findings"]')"
 is_cleaned own
 equal "a soak that is over" soak.not-named "$(order_cut n3)"
-refused 1 'own runs on n3' ctl validate guests --for 1h --cut n3 --yes
+refused 1 'own is running on n3' ctl validate guests --for 1h --cut n3 --yes
 equal "the boot of n3" "$n3" "$(boot_of n3)"

@@ -148,10 +148,10 @@ equal "one machine, one address" "pass " "$(result network.twins)"
 
 until_true "n3's bridge is told" happened node.drift 'node n3' 'changes=bridge br7 is new'
 equal "how often anybody told of a change" 1 "$(count_events node.drift)"
-has "what status says" 'changed  n3: no longer as validated' "$(ctl status || true)"
+has "what status says" 'changed  n3: changed since the last validation' "$(ctl status || true)"
 lab exec n3 ip link delete br7
 
 note "at night"
 has "without the setting" 'validate.nightly is not set' "$(ctl validate --if-due 2>&1)"
 set_for_now validate.nightly yes
-has "so soon after the last one" 'not 12 hours old' "$(ctl validate --if-due 2>&1)"
+has "so soon after the last one" 'less than 12 hours old' "$(ctl validate --if-due 2>&1)"

@@ -7,11 +7,11 @@ add_on stop-web n2 --set after=stop-db
 add stop-idle --stopped
 all_off() { [[ $(state stop-db) != running && $(state stop-web) != running ]]; }
 
-refused 1 '--yes does it without a question' ctl cluster stop </dev/null
+refused 1 '--yes to confirm without a prompt' ctl cluster stop </dev/null
 done_ ctl cluster stop --guests save --yes
 all_off || fail "something runs after the stop"
 refused 1 'the cluster is stopped' ctl vm start stop-idle
-has "the status" 'clusterctl cluster start runs them' "$(ctl status || true)"
+has "the status" 'they start again when you run clusterctl cluster start' "$(ctl status || true)"
 
 note "all plugs are pulled, and nobody is fenced for it"
 lab kill n1 & lab kill n2 & lab kill n3 & wait
@@ -29,7 +29,7 @@ note "saved memory that is cut short is named, with the way to boot without it"
 done_ ctl cluster stop --guests save --yes
 image=$(vm_of stop-web 'd["image"]')
 done_ lab exec n1 truncate -s 1M "$image"
-has "the answer" "the cluster starts the VMs" "$(ctl cluster start 2>&1)"
+has "the answer" "the cluster is starting the VMs" "$(ctl cluster start 2>&1)"
 is_given_up() { [[ $(state stop-web) == failed ]]; }
 until_true "stop-web is given up" is_given_up
 has "the status" "its saved memory in $image is incomplete" "$(ctl status || true)"

@@ -16,8 +16,8 @@ until_true "n3 is lost" node_is n3 lost
 until_true "a fencing has failed" happened fence.no-proof 'node n3'
 always 20 "it is not restarted without proof" not_running_anywhere
 equal "how the incident stands" "open, n3" "$(told 'd["end"] + ", " + d["name"]')"
-refused 2 "takes 'n3-is-off' here" ctl node confirm-dead n3 --yes n2-is-off
-refused 1 'does it without a question' ctl node confirm-dead n3 </dev/null
+refused 2 "must be followed by 'n3-is-off'" ctl node confirm-dead n3 --yes n2-is-off
+refused 1 'to confirm without a prompt' ctl node confirm-dead n3 </dev/null
 
 count=$(ticks word)
 done_ ctl node confirm-dead n3 --yes n3-is-off
@@ -28,9 +28,9 @@ before fence.confirmed-by 'node n3' -- vm.runs-on 'vm word'
 until_true "the incident is over" test "$(told 'd["over"]')" == true
 story=$(ctl incident show)
 note "$story"
-has "what was tried" 'power was to be cut: bmc-n3' "$story"
-has "what was the proof" "administrator's word.*proof" "$story"
-has "where the VM runs" 'word +runs on n[12] after' "$story"
+has "what was tried" 'power-off attempt through bmc-n3' "$story"
+has "what was the proof" "confirmation by an administrator.*proof" "$story"
+has "where the VM runs" 'word +running on n[12] after' "$story"
 equal "how long the VM was down, by the records" true \
 	"$(told 'd["vms"][0]["up_ms"] >= d["vms"][0]["free_ms"] > d["tries"][0]["first_ms"] > 0')"
 lab bmc n3 join

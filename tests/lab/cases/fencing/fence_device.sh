@@ -15,7 +15,7 @@ equal "whether it is protected at first" true "$(protected)"
 first_event=$(last_event)
 
 note "a second device that fails its test takes nothing away"
-refused 1 'bmc-second is recorded, but protects nothing until it is mended' add_device bmc-second wrong
+refused 1 'bmc-second was saved, but gives no protection until it works' add_device bmc-second wrong
 equal "whether it is protected" true "$(protected)"
 done_ happened fence.test-bad device=bmc-second node=n3 executor=n1
 has "what the list says" 'bmc-second .* failed 20' "$(ctl fence list | grep bmc-second)"
@@ -44,7 +44,7 @@ for node in n1 n2 n3; do
 done
 
 note "a password that was changed is told, and the device is tested anew"
-refused 1 'bmc-n3 is recorded, but protects nothing' ctl fence set bmc-n3 --secret-stdin <<<"password=wrong"
+refused 1 'bmc-n3 was saved, but gives no protection' ctl fence set bmc-n3 --secret-stdin <<<"password=wrong"
 equal "whether it is protected" false "$(protected)"
 done_ ctl fence set bmc-n3 --secret-stdin <<<"password=test"
 done_ happened fence.test-good device=bmc-n3 node=n3
@@ -52,7 +52,7 @@ equal "whether it is protected" true "$(protected)"
 
 note "a test that fails, and a good one after it"
 lab bmc n3 cut
-refused 1 'cannot prove that n3 is dead' ctl fence test bmc-n3
+refused 1 'the device cannot prove that n3 is dead' ctl fence test bmc-n3
 equal "whether it is protected" false "$(protected)"
 lab bmc n3 join
 done_ ctl fence test bmc-n3

@@ -7,7 +7,7 @@
 name=by-nbd
 guests+=("$name")
 is_queued() { lab exec n3 ss -Htn dport = :10809 | awk '$3 > 1 { found = 1 } END { exit !found }'; }
-is_told() { [[ $(ctl status 2>&1 || true) == *"VM $name has ended on n3, but a write"* ]]; }
+is_told() { [[ $(ctl status 2>&1 || true) == *"VM $name has exited on n3, but one of its writes"* ]]; }
 
 lab guest $name | sed -e "s|<disk type='file'|<disk type='network'|" \
 	-e "s|<source file=.*|<source protocol='nbd'><host name='10.77.0.1'/></source>|" >"$scratch/$name.xml"

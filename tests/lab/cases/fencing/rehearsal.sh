@@ -16,7 +16,7 @@ first_event=$(last_event)
 note "not while something could be lost"
 refused 1 'clusterctl node drain n3' ctl validate fencing --switch n3 --yes n3
 refused 1 'run this on another node' ctl_on n3 validate fencing --switch n3 --yes n3
-refused 1 '--yes n3 does it without a question' ctl validate fencing --switch n3
+refused 1 '--yes n3 to confirm without a prompt' ctl validate fencing --switch n3
 done_ ctl node drain n3
 done_ ctl disarm --for 10m
 refused 1 'arm it first' ctl validate fencing --switch n3 --yes n3
@@ -50,11 +50,11 @@ done_ ctl fence remove bmc-n3
 # shellcheck disable=SC2086
 done_ ctl fence add bmc-n3 fence_ipmilan --node n3 --secret-stdin $parameters <<<"password=test"
 boot=$(boot_of)
-refused 1 'switches another machine, which is on again' ctl validate fencing --switch n3 --yes n3
+refused 1 'controls another machine, which is on again' ctl validate fencing --switch n3 --yes n3
 until_true "n2 is up" node_is n2 up
 until_true "no operation is in progress" nothing_under_way
 equal "the boot of n3" "$boot" "$(boot_of)"
-refused 1 'it switches another machine, not n3' ctl fence test bmc-n3 n3
+refused 1 'it controls another machine, not n3' ctl fence test bmc-n3 n3
 has "what is on record" '^fail n3: bmc-n3' "$(switched)"
 until_true "the guest has booted anew" has_booted_twice
 done_ ctl node resume n3

@@ -52,7 +52,7 @@ lab start n1
 lab exec n1 ip route add blackhole 10.77.0.2/32
 waits() { { ctl_on n1 status --json || true; } | has_message 'd["standing"]' why_not any text:two-nodes.not-entitled,node=n2; }
 until_true "n1 says why" waits
-has "what status says on n1" 'it has not been together with n2' "$(ctl_on n1 status || true)"
+has "what status says on n1" 'it has not been in contact with n2' "$(ctl_on n1 status || true)"
 lab exec n1 ip route del blackhole 10.77.0.2/32
 lab exec n2 ip route del blackhole 10.77.0.1/32
 until_true "both are up" all_up

@@ -17,7 +17,7 @@ plant n3 "s|</mode>|<feature policy='disable' name='avx2'/><feature policy='disa
 until_true "n3 tells of it" lacks_feature n3 aes
 until_true "n3 takes guests" takes_guests n3
 for how in --live --quick; do
-	refused 1 "n3 cannot take $name: it lacks processor features that the guest uses: aes avx2; it can go there after" \
+	refused 1 "n3 cannot take $name: it lacks CPU features that the guest uses: aes avx2; stop and start the VM so that" \
 		ctl vm migrate $name n3 $how
 done
 has "where it can go" "$name.* n2 .*n3 lacks" "$(ctl cpu list)"
@@ -40,8 +40,8 @@ other=$([[ $(fact n1 cpu_vendor) == Intel ]] && echo AMD || echo Intel)
 plant n2 "s|<vendor>.*</vendor>|<vendor>$other</vendor>|"
 until_true "n2 tells of it" has_vendor n2 "$other"
 until_true "n2 takes guests" takes_guests n2
-refused 1 "n2 cannot take $name: it has a processor from $other" ctl vm migrate $name n2
-has "what cpu check says" "cannot go to n2: has a processor from $other" "$(ctl cpu check $name n2 || true)"
+refused 1 "n2 cannot take $name: it has a CPU from $other" ctl vm migrate $name n2
+has "what cpu check says" "cannot move to n2: has a CPU from $other" "$(ctl cpu check $name n2 || true)"
 
 note "what every processor has had since 2008"
 done_ ctl vm set $name cpu=2008r2 owners=n1,n3
@@ -50,7 +50,7 @@ read_flags $name
 shows sse2
 hides ssse3 sse4_1 sse4_2 popcnt misalignsse xsave avx sse4a abm 3dnow 3dnowext
 has_working_libc $name
-refused 1 "cpu is cluster, off, 2008r2" ctl vm set $name cpu=pentium99
+refused 1 "cpu must be cluster, off, 2008r2" ctl vm set $name cpu=pentium99
 
 note "a generation by its name"
 generation=$([[ $other == AMD ]] && echo Penryn || echo Opteron_G2)

@@ -33,7 +33,7 @@ done_ ctl vm set drain-quick owners=
 
 said=$(ctl node drain n1 2>&1)
 note "${said//$'\n'/ | }"
-has "what is said before" '^drain-leave stays on n1: it is set drain=leave' "$said"
+has "what is said before" '^drain-leave stays on n1 because it has drain=leave' "$said"
 has "what is said at the end" 'n1 is empty except for drain-leave' "$said"
 until_true "drain-stop runs again" runs drain-stop
 for name in drain-live drain-quick drain-stop; do
@@ -72,7 +72,7 @@ one_boot=$(boot drain-busy)
 done_ ctl node drain n1 --deadline 120s --no-wait
 # The time is known only while a migration is queued or under way.
 tells_how_far() {
-	[[ $(ctl node show n1 | tee /dev/stderr) == *'1 of 1 VMs still has to leave it, which takes about'* ]]
+	[[ $(ctl node show n1 | tee /dev/stderr) == *'1 of 1 VMs still has to be moved, which will take about'* ]]
 }
 until_true "it is said how far it is" tells_how_far
 limit_s=240 until_true "it has left n1" no_qemu n1 drain-busy
@@ -80,7 +80,7 @@ ticks_on drain-busy
 equal "its boot" "$one_boot" "$(boot drain-busy)"
 equal "quick migrations where a pause would have done" 0 "$(count_events vm.migrates-quick 'vm drain-busy')"
 # The agent's reason is no message.
-happened vm.migration-failed 'vm drain-busy' kind=live 'why~more than downtime allows' ||
+happened vm.migration-failed 'vm drain-busy' kind=live 'why~(more|longer) than downtime allows' ||
 	fail "it went without a longer pause"
 until_true "the drain is over" happened vm.drained 'node n1' node=n1
 done_ ctl node resume n1

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: long
 name=endless
-longer='it (changes its memory as fast as it is copied: that )?needs a pause of .*, more than downtime allows'
+longer='the migration needs a pause of .*, more than downtime allows'
 
 # The guest writes five times as fast as it is copied, and its working set needs a pause of 4 s. With less than
 # 26 MiB/s the agent would look ahead, and not begin.
@@ -28,9 +28,9 @@ done_ ctl vm migrate $name n1
 
 note "with a longer pause"
 done_ ctl vm set $name quick_if_needed=no downtime=1m
-has "the plan" "and a pause of .* at the end" "$(ctl vm migrate $name n2 --plan 2>&1)"
+has "the plan" "with a pause of .* at the end" "$(ctl vm migrate $name n2 --plan 2>&1)"
 before=$(ticks $name)
 done_ ctl vm migrate $name n2
 until_true "it ticks on n2" ticked_on $name n2 "$before"
 equal "its boot" "$one_boot" "$(boot $name)"
-refused 1 'max_blackout is a time like' ctl vm set $name max_blackout=long
+refused 1 'max_blackout must be a duration like' ctl vm set $name max_blackout=long

@@ -45,7 +45,7 @@ done_ ctl vm remove $name
 done_ ctl vm add - <"$scratch/tied.xml"
 from=$(owner $name)
 to=$(others "$from" | head -n 1)
-tied="can only start it from the beginning: .* the processor feature invtsc; set cpu=cluster, stop and start"
+tied="would have to restart the VM: .* the CPU feature invtsc; set cpu=cluster, then stop and start"
 tells_of_tie() { { ctl cpu check $name "$to" || true; } | grep "$tied"; }
 until_true "it is known" tells_of_tie
 for how in --live --quick --plan; do

@@ -13,9 +13,9 @@ moves_by() { # NAME NODE METHOD
 }
 
 add_on methods-idle n1
-has "the plan" 'by pre-copy, and a pause of [1-9][0-9][0-9] ms' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
+has "the plan" 'using pre-copy, with a pause of [1-9][0-9][0-9] ms' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
 set_for_now migration.channels 3
-has "the plan" 'by multifd over 3 channels' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
+has "the plan" 'using multifd over 3 channels' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
 moves_by methods-idle n2 'multifd over 3 channels'
 done_ ctl settings set migration.channels 0
 moves_by methods-idle n1 pre-copy
@@ -27,7 +27,7 @@ done_ ctl vm set methods-busy downtime=2s
 set_for_now migration.bandwidth_mib_s 5
 set_for_now migration.xbzrle_percent 100
 # QEMU samples 80 random pages of so small a guest, of which six change in a second: some samples find too few.
-plans_xbzrle() { [[ $(ctl vm migrate methods-busy n2 --plan 2>&1) == *'by XBZRLE with a cache of'* ]]; }
+plans_xbzrle() { [[ $(ctl vm migrate methods-busy n2 --plan 2>&1) == *'using XBZRLE with a cache of'* ]]; }
 until_true "the plan names XBZRLE" plans_xbzrle
 # QEMU itself logs each limit that it is given.
 done_ lab exec n1 virsh qemu-monitor-command methods-busy --hmp log trace:handle_qmp_command

@@ -10,18 +10,18 @@ done
 for node in n1 n2 n3; do
 	until_true "place-$node runs" runs_on place-$node $node
 done
-refused 1 'has place-n2, from which it must be apart \(apart=service\)' ctl vm migrate place-n1 n2
+refused 1 'hosts place-n2, from which the VM must be kept apart \(apart=service\)' ctl vm migrate place-n1 n2
 has "why it is not there" 'place-n2 is there, and rule apart=service' "$(ctl why-not place-n1 n2)"
 done_ ctl vm set place-n1 together=pair
-refused 1 'place-n1 and place-n2 cannot be apart' ctl vm set place-n2 together=pair
+refused 1 'place-n1 and place-n2 cannot be both apart' ctl vm set place-n2 together=pair
 done_ ctl vm set place-n1 together=
 
 note "none of them could go to another node, and that is known before one dies"
-has "headroom without room" 'If n1 dies, 1 VM has no place' "$(ctl headroom || true)"
+has "headroom without room" 'If n1 fails, 1 VM has nowhere to restart' "$(ctl headroom || true)"
 refused 1 'place-n3 has to stay on n3: .*place-n1 is there' ctl node drain n3
 done_ ctl node resume n3
 done_ ctl vm set place-n3 apart=
-has "headroom with room" 'Any node may die' "$(ctl headroom)"
+has "headroom with room" 'Any one node can fail' "$(ctl headroom)"
 
 note "what would take that away is foretold, and done with a warning"
 has "the plan" 'if n3 died, place-n3 would have no place' \
@@ -43,7 +43,7 @@ add partner --set together=pair --set prefer=n1
 until_true "both run" runs_on partner n1
 done_ ctl vm set bound ha=no
 done_ ctl vm set place-n1 apart=
-refused 1 'partner leaves without bound, which breaks the rule together=pair' ctl node drain n1
+refused 1 'partner moves without bound, which breaks rule together=pair' ctl node drain n1
 for vm in bound partner; do
 	done_ ctl vm stop $vm --force --yes
 	done_ ctl vm remove $vm --yes

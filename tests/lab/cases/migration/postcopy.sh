@@ -7,10 +7,10 @@
 name=postcopy
 . "$lab_home/lib/postcopy.sh"
 add_restless
-has "the plan" 'by post-copy: .* loses its memory' "$(ctl vm migrate $name n2 --plan 2>&1)"
-has "the plan of a drain" "$name may move by post-copy" "$(ctl node drain n1 --plan 2>&1)"
+has "the plan" 'using post-copy: .* loses its memory' "$(ctl vm migrate $name n2 --plan 2>&1)"
+has "the plan of a drain" "$name may migrate with post-copy" "$(ctl node drain n1 --plan 2>&1)"
 switch_over
-refused 1 'moves by post-copy' ctl vm cancel $name
+refused 1 'is migrating by post-copy' ctl vm cancel $name
 waiting="$LAB_BUILD/clusterctl/clusterctl operation wait $(vm_of $name 'd["op"]') --timeout 3s"
 has "the progress" 'post-copy .needs both' "$(lab exec n1 script -qc "$waiting" /dev/null </dev/null)"
 arrives

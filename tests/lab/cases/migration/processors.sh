@@ -23,7 +23,7 @@ cannot_change_vendor() { # NAME ITS-VENDOR NODE OTHER-VENDOR
 	local how before
 	before=$(calls)
 	for how in --live --quick; do
-		refused 1 "$3 cannot take $1: it has a processor from $4, and the guest runs on one from $2" \
+		refused 1 "$3 cannot take $1: it has a CPU from $4, but the guest is running on one from $2" \
 			ctl vm migrate "$1" "$3" $how
 	done
 	equal "connections between libvirtds" "$before" "$(calls)"
@@ -70,7 +70,7 @@ done_ ctl vm set $name cpu=off
 start_anew $name
 read_flags $name
 shows smap movbe bmi2	# no AVX: Linux finds the XSAVE area of the emulated processor inconsistent
-refused 1 "n2 cannot take $name: it lacks processor features that the guest uses: .*avx2.* set cpu=cluster" \
+refused 1 "n2 cannot take $name: it lacks CPU features that the guest uses: .*avx2.* set cpu=cluster" \
 	ctl vm migrate $name n2
 ticks_on $name
 

@@ -48,7 +48,7 @@ done_ ctl vm migrate $name n1 --no-wait
 until_true "it is on its way" has_qemu n1 $name
 sends n2 60
 ((most > 50 * 1024 && most < 60 * 1024)) || fail "the migration ended after $most MiB"
-has "the reason" 'more than 56 GiB by TLS' "$(ctl operation list)"
+has "the reason" 'more than 56 GiB over TLS' "$(ctl operation list)"
 until_true "it stays on n2" runs_on $name n2
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"

@@ -77,14 +77,14 @@ one_boot=$(boot $name)
 set_for_now migration.tls yes
 
 note "no certificate anywhere, then on one side only"
-refused 1 'migration.tls wants certificates.*ca-cert.pem: No such file' ctl vm migrate $name n2 --live
+refused 1 'migration.tls requires QEMU certificates.*ca-cert.pem: No such file' ctl vm migrate $name n2 --live
 stays n1 n2
 give_qemu n1
-refused 1 'migration.tls wants certificates.*ca-cert.pem: No such file' ctl vm migrate $name n2 --live
+refused 1 'migration.tls requires QEMU certificates.*ca-cert.pem: No such file' ctl vm migrate $name n2 --live
 stays n1 n2
 take_qemu n1
 give_qemu n2
-refused 1 'migration.tls wants certificates.*ca-cert.pem: No such file' ctl vm migrate $name n2 --live
+refused 1 'migration.tls requires QEMU certificates.*ca-cert.pem: No such file' ctl vm migrate $name n2 --live
 stays n1 n2
 
 note "on both"
@@ -99,11 +99,11 @@ ticks_on $name
 
 note "the certificate of another node, and one of another CA"
 give_qemu n3 n1
-refused 1 'migration.tls wants certificates' ctl vm migrate $name n3 --live
+refused 1 'migration.tls requires QEMU certificates' ctl vm migrate $name n3 --live
 stays n2 n3
 give_qemu n3
 cp "$pki/other.pem" "$(pki_of n3)/qemu/ca-cert.pem"
-refused 1 'migration.tls wants certificates.*server-cert.pem failed validation' ctl vm migrate $name n3 --live
+refused 1 'migration.tls requires QEMU certificates.*server-cert.pem failed validation' ctl vm migrate $name n3 --live
 stays n2 n3
 give_qemu n3
 done_ ctl vm migrate $name n3 --live

@@ -62,5 +62,5 @@ ticks_on turns-a
 
 note "the routes lead another way"
 lab exec n1 ip route add 10.9.0.2/32 dev eth0 src 10.77.0.1
-refused 1 'would leave by 10.77.0.1, which is not in migration.network' ctl vm migrate turns-a n2
+refused 1 'would use the source address 10.77.0.1, which is not in migration.network' ctl vm migrate turns-a n2
 equal "its node" n1 "$(owner turns-a)"

@@ -10,15 +10,15 @@ add_with_local_disks n1
 
 note "nothing is copied unasked"
 refused 1 'with-disks' ctl vm migrate $name n2
-refused 2 'exclude each other' ctl vm migrate $name n2 --with-disks --quick
+refused 2 'cannot be used together' ctl vm migrate $name n2 --with-disks --quick
 until_true "it says what to type" names_option
 has "the plan" '2 local disks' "$(ctl vm migrate $name n2 --with-disks --plan 2>&1)"
 one_copy_on n1
 
 note "another one's file is in the way"
 lab exec n2 sh -c "echo mine >$images/vdb.qcow2"
-refused 1 'exists already' ctl vm migrate $name n2 --with-disks --plan
-refused 1 'exists already' ctl vm migrate $name n2 --with-disks
+refused 1 'already exists' ctl vm migrate $name n2 --with-disks --plan
+refused 1 'already exists' ctl vm migrate $name n2 --with-disks
 until_true "the attempt is tidied" is_tidy
 equal "that file" mine "$(lab exec n2 cat $images/vdb.qcow2)"
 lab exec n2 rm $images/vdb.qcow2
@@ -45,5 +45,5 @@ check_by_boot $name
 equal "where it starts" "$first" "$(owner $name)"
 
 done_ ctl vm stop $name --force
-refused 1 'only a VM that runs' ctl vm migrate $name n3 --with-disks
+refused 1 'only a running VM' ctl vm migrate $name n3 --with-disks
 remove_local_disks

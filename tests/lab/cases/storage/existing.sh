@@ -14,7 +14,7 @@ cp -a "$lab_dir/shared/orig" "$copy"
 truncate -s 1M "$copy/efi/vda.raw" "$copy/efi/nvram.raw"
 
 add=(ctl volume add monday "dir:$copy" --declared-shared --existing)
-refused 2 'give one of them' "${add[@]}" --format
+refused 2 'use only one of them' "${add[@]}" --format
 done_ "${add[@]}" --plan
 refused 3 'no volume' ctl volume vms monday
 listed=$("${add[@]}")
@@ -23,7 +23,7 @@ equal "the list of a repeated command" "$listed" "$("${add[@]}")"
 rm -r "$copy/efi"
 
 note "the copy's snapshot is built on the original's disk until the listed commands have run"
-refused 1 'is built on /clusterstorage/orig/vda.raw' ctl vm add other --disk "$(top_of "$copy")"
+refused 1 'is based on /clusterstorage/orig/vda.raw' ctl vm add other --disk "$(top_of "$copy")"
 ctl volume vms monday | sed 's/--stopped/--memory 32M --cpus 1/' >"$copy/add.sh"
 done_ lab exec "$via" sh -e "$copy/add.sh"
 equal "the copy" running "$(vm_of orig-2 'd["state"]')"

@@ -37,7 +37,7 @@ write_disk
 until_true "it stands still for want of room" is_stopped
 ticks_on $other
 until_true "an event names the disk and the volume" is_reported
-has "what vm list says" 'no room left for its disk vda' "$(ctl vm list)"
+has "what vm list says" 'no space left for its disk vda' "$(ctl vm list)"
 silent $name
 
 note "with more room it goes on by itself, as if nothing had been"

@@ -18,7 +18,7 @@ done_ ctl vm add - --no-wait --stopped <"$scratch/$name.xml"
 start_on $name n1
 
 note "no other node is given it"
-refused 1 'is on this node alone|with its data|data of its last run' ctl vm migrate $name n2 --live
+refused 1 "is local to this node|with the VM's data|data from the VM's last run" ctl vm migrate $name n2 --live
 
 note "with the administrator's word, it starts where that is mounted"
 done_ ctl volume add moved dir:/var/moved/vms --declared-shared --no-wait

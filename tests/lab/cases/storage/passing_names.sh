@@ -71,7 +71,7 @@ note "its disk is no other VM's, by whatever name"
 two=by-number
 guests+=("$two")
 on_disk $two "/dev/disk/by-id/$(links_of n1 "$(disk_of n1 1)" | grep -m1 '^scsi-3')"
-refused 1 "belongs to VM $one.*two guests that write to one disk destroy it" ctl vm add - --stopped <"$scratch/$two.xml"
+refused 1 "belongs to VM $one.*two guests writing to it would corrupt it" ctl vm add - --stopped <"$scratch/$two.xml"
 done_ ctl vm stop $one --force
 
 note "a VM that runs already goes on by the name of its node, and stays there"
@@ -81,7 +81,7 @@ until_true "$two ticks" ticked $two 0 3
 add_from $two
 runs_on $two n1
 leave_mark $two
-refused 1 'may have another disk as /dev/sdb than the one with its data' ctl vm migrate $two n2 --live
+refused 1 "may have a different disk at /dev/sdb than the one with the VM's data" ctl vm migrate $two n2 --live
 
 note "its node dies: it is not started where /dev/sdb is another disk"
 may_fence n1
@@ -95,7 +95,7 @@ done_ ctl vm stop $two --force
 lab start n1
 until_true "both are up" all_up
 note "nor while n1 has not found its disks yet"
-refused 1 'may have another disk as /dev/sdb' ctl vm start $two
+refused 1 'may have a different disk at /dev/sdb' ctl vm start $two
 done_ ctl vm stop $two --force
 log_in n1
 
@@ -104,7 +104,7 @@ not_on_other_disk() { # NODE
 	until_true "$1 finds LUN 2 first" finds_disks "$1" 2 1
 	until_true "$1 has names that last" has_links "$1"
 	until_true "$1 has looked again" ctl vm start $two --plan
-	refused 1 'is another one than when it ran here last' ctl vm start $two
+	refused 1 'is a different device than when the VM last ran here' ctl vm start $two
 	done_ ctl vm stop $two --force
 	equal "what LUN 1 has" "mark-$one" "$(mark_on "$1" 1)"
 }
@@ -139,6 +139,6 @@ until_true "n2 finds LUN 2 first" finds_disks n2 2 1
 until_true "n2 has names that last" has_links n2
 first_event=$(last_event)
 done_ ctl cluster start --no-wait
-until_true "the restore is refused" happened any "vm $two" 'text~is another one than when it ran here last'
+until_true "the restore is refused" happened any "vm $two" 'text~is a different device than when the VM last ran here'
 no_qemu n2 $two
 done_ ctl vm stop $two --force

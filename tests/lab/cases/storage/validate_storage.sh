@@ -77,7 +77,7 @@ equal "keys that are left" 0 "$(keys_on "$disk")"
 note "what is not to be tried out is left alone: the volume, and a LUN with the key of another cluster"
 refused 1 'is the LUN of volume data1' ctl validate storage --device "$wwid"
 done_ lab exec n1 sg_persist --out --register-ignore --param-sark=0xbad "$disk"
-refused 1 'somebody else has registered the key 0x0000000000000bad' ctl validate storage --device "$other"
+refused 1 'something else has registered the key 0x0000000000000bad' ctl validate storage --device "$other"
 equal "keys that are left" 1 "$(keys_on "$disk")"
 done_ lab exec n1 sg_persist --out --register-ignore --param-sark=0 "$disk"
 
@@ -118,5 +118,5 @@ for node in n1 n2; do
 		iscsiadm -m node -T $array_iqn -p 127.0.0.1:3260 -o new &&
 		iscsiadm -m node -T $array_iqn -p 127.0.0.1:3260 --login"
 done
-has "what was found" 'n. cannot cut the other one off: .*the array says that it is done, and it is not so' \
+has "what was found" 'n. cannot cut off the other node: .*the array reported success, but the command had no effect' \
 	"$(ctl validate storage --device "$other" || true)"

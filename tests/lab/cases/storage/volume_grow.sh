@@ -18,7 +18,7 @@ add_volume data1
 note "a LUN that is as large as before"
 before=$(size_on n1)
 said=$(ctl volume grow data1 --timeout 900s 2>&1) || fail "$said"
-[[ $said == *"as large as its LUN already"* ]] || fail "it says: $said"
+[[ $said == *"already fills its LUN"* ]] || fail "it says: $said"
 equal "its size" "$before" "$(size_on n1)"
 
 note "a larger one, while n2 writes"

@@ -14,8 +14,8 @@ prepare_nodes n1 n2
 # An iscsiadm that was killed leaves its lock.
 done_ lab exec n2 sh -c 'cd /run/lock/iscsi && touch lock && ln lock lock.write'
 add_volume data1 --driver lvm
-refused 1 'no files' ctl vm add thin --disk data1:16M,format=qcow2
-refused 1 'has .* free, and 2 GiB is needed' ctl vm add large --disk data1:2G
+refused 1 'cannot hold files' ctl vm add thin --disk data1:16M,format=qcow2
+refused 1 'has .* free, but 2 GiB is needed' ctl vm add large --disk data1:2G
 add_on_volume $name data1 n2
 one_boot=$(boot $name)
 equal "its disks" "$name/vda.raw=there" "$(disks)"
@@ -34,7 +34,7 @@ stray=clusterd_$(ctl volume show data1 --json | field 'd["id"]')-disk99
 done_ lab exec n1 dmsetup create "$stray" --table "0 16384 error"
 done_ lab exec n1 sh -c "setsid sleep 3600 </dev/mapper/$stray >/dev/null 2>&1 &"
 until_true "it is told" volume_reports data1 n1 lvm.stray,lvm.stray-nameless number=99
-has "what volume show says" 'uses disk99 here, which is not on record' "$(ctl volume show data1)"
+has "what volume show says" "on this node is using disk99, which is not in the cluster's records" "$(ctl volume show data1)"
 
 note "it gets a second disk while it runs, which holds nothing of others"
 done_ ctl vm disk add $name data1:8M

@@ -26,7 +26,7 @@ equal "its bytes on the other node" $((24 << 20)) \
 writes_on $name data1 n2
 
 note "its portals change, and come back"
-refused 1 'has the portals' ctl volume set data1 "portals=${array_portals%%:*}:3261" --timeout 600s
+refused 1 'currently uses the portals' ctl volume set data1 "portals=${array_portals%%:*}:3261" --timeout 600s
 done_ ctl volume set data1 "portals=${array_portals%,*}" --timeout 600s
 until_true "n1 names the other one" volume_reports data1 n1 lun.former-portal "portal=${array_portals#*,}"
 writes_on $name data1 n2

@@ -19,7 +19,7 @@ ask_guest $name '^written' 'echo mark | dd of=/dev/vda bs=4096 seek=256 conv=syn
 done_ ctl vm disk move $name vda shared --format qcow2 --timeout 600s
 equal "its disk" "file qcow2" "$(its_disk)"
 until_true "its logical volume is gone" has_disks ''
-refused 1 "leave --format out" ctl vm disk move $name vda data1 --format qcow2
+refused 1 "omit --format" ctl vm disk move $name vda data1 --format qcow2
 
 done_ ctl vm disk move $name vda data1 --timeout 600s
 equal "its disk" "block raw" "$(its_disk)"

@@ -28,4 +28,4 @@ equal "the mark on its disk" kept "$(mark_in n1 /clusterstorage/data1/$name/vda.
 lab start n3
 until_true "all are up" all_up
 remove_volume data1 $name
-[[ $events == *"lock on NFS"* ]] || skip "no start has met the lock: the first one came after the lease"
+[[ $events == *"an NFS lock"* ]] || skip "no start has met the lock: the first one came after the lease"
