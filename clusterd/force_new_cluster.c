@@ -138,7 +138,7 @@ static void say_time(const struct forcing *forcing, uint64_t wall_ms, FILE *out)
 
 	fprintf(out, "  last entry     %" PRIu64, forcing->end.index);
 	if (last_ms)
-		fprintf(out, ", of %s", format_time(text, last_ms));
+		fprintf(out, ", written %s", format_time(text, last_ms));
 	if (last_ms && wall_ms >= last_ms)
 		fprintf(out, ", %s ago",
 			text_format_ms(age, (wall_ms - last_ms) / 1000 * 1000));

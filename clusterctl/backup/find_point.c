@@ -73,7 +73,7 @@ bool choose_point(struct stored_vms *vms, const char *typed, const struct stored
 	if (typed && (!*typed || (vms->only && strncmp(vms->only, typed, strlen(typed)) != 0))) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "'%s' is not the name of %s",
 					    typed, vms->only ? "the restore point given with --from"
-							     : "a point");
+							     : "a restore point");
 		return false;
 	}
 	typed = vms->only ? vms->only : typed;

@@ -74,7 +74,7 @@ static void remove_copies(void)
 static int make_passage(const char *path, struct buf *why)
 {
 	if (mkdir(path, 0711) == 0 ? chmod(path, 0711) < 0 : errno != EEXIST)
-		return cannot("made", path, why);
+		return cannot("created", path, why);
 	return 0;
 }
 

@@ -47,7 +47,7 @@ static json_t *wanted_of(const struct cli_call *call, struct ctl_error *ret_erro
 					    "to 60s, not '%s'", profile);
 		return NULL;
 	}
-	if (!create_check_name(cli_word(call, 0), CLUSTER_NAME_MAX, "cluster", "give", ret_error) ||
+	if (!create_check_name(cli_word(call, 0), CLUSTER_NAME_MAX, "cluster", "use", ret_error) ||
 	    !create_check_name(name, NODE_NAME_MAX, "node", "use --name with", ret_error) ||
 	    (network && !local_address_network(network, ret_error)) ||
 	    !local_address_links(call, NULL, &links, ret_error))

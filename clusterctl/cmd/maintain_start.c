@@ -234,7 +234,7 @@ int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call)
 	say_plan(call, order, plan);
 	if (cli_has(call, "plan"))
 		return ctl->json ? ctl_print_json(json_incref(plan)) : EXIT_OK;
-	if (!cli_has(call, "yes") && (!confirm_can_ask("--yes") || !confirm_ask("Begin?", NULL)))
+	if (!cli_has(call, "yes") && (!confirm_can_ask("--yes") || !confirm_ask("Start?", NULL)))
 		return EXIT_FAILED;
 	return change_run(ctl, request_of(call, order, false), &change);
 }

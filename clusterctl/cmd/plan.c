@@ -189,7 +189,7 @@ static size_t unplaced_if(const struct printer *printer, enum plan_query_kind ki
 	return n;
 }
 
-/* "With make_room=move, which moves other VMs, 2 of the 5 have a place." */
+/* "With make_room=move, which moves other VMs, 2 of the 5 VMs can be placed." */
 static size_t advise_if(const struct printer *printer, enum plan_query_kind kind,
 			enum placement_room room, size_t before, const char *what)
 {
@@ -198,11 +198,9 @@ static size_t advise_if(const struct printer *printer, enum plan_query_kind kind
 	if (n >= before)
 		return before;
 	if (n == 0)
-		printf("%s, %s a place.\n", what, all == 1 ? "the VM has"
-							   : "all of these VMs have");
+		printf("%s, %s can be placed.\n", what, all == 1 ? "the VM" : "all of these VMs");
 	else
-		printf("%s, %zu of the %zu VMs ha%s a place.\n", what, all - n, all,
-		       all - n == 1 ? "s" : "ve");
+		printf("%s, %zu of the %zu VMs can be placed.\n", what, all - n, all);
 	return n;
 }
 

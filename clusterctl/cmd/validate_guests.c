@@ -17,7 +17,7 @@ static bool confirm_soak(const struct cli_call *call)
 	return cli_has(call, "yes") ||
 	       (confirm_can_ask("--yes") &&
 		confirm_ask(cut ? "Type the nodes given with --cut again to confirm"
-				: "Begin?", cut));
+				: "Start?", cut));
 }
 
 int cmd_validate_guests(struct ctl *ctl, const struct cli_call *call)

@@ -53,7 +53,7 @@ static const struct cli_command commands[] = {
 		.run = cmd_operation_list,
 		.brief = "list running and finished operations",
 		.help = "Lists running and recently finished operations, oldest first: starts, "
-			"stops, migrations, fencing and others.",
+			"stops, migrations, fencing, backups, imports, restores and others.",
 		.example = "  clusterctl operation list",
 	},
 	{
@@ -83,8 +83,11 @@ static const struct cli_command commands[] = {
 		.args = { { "ID", CLI_OPERATION, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_cancel,
-		.brief = "cancel a migration, merge or disk move by its number",
-		.help = "Cancels a migration, a snapshot merge or a disk move, like vm cancel.",
+		.brief = "cancel an operation by its number",
+		.help = "Cancels a migration, a snapshot merge, a disk move or a backup. It also "
+			"cancels a long command that runs on any node, such as an import or a "
+			"restore, as Ctrl-C would. Only an administrator may cancel a backup or a "
+			"long command.",
 		.example = "  clusterctl operation cancel 42",
 	},
 };

@@ -51,7 +51,7 @@ static const struct cli_key set_keys[] = {
 	{ "os", "windows|other",
 	  "a Windows guest is never powered off for exceeding stop_timeout" },
 	{ "on_guest_shutdown", "stop|restart", "what to do when the guest shuts itself down" },
-	{ "on_hang", "RUNG,...|none",
+	{ "on_hang", "STEP,...|none",
 	  "steps to take, in order, when the guest hangs: tell, capture, reset, restart" },
 	{ "hang_timeout", "TIME",
 	  "how long the guest agent may be silent before the guest counts as hung, like 60s",

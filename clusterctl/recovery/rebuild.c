@@ -113,7 +113,7 @@ static bool install_store(struct setup *setup, const struct buf *records,
 	    !set_store_aside(state_dir, ret_error))
 		return false;
 	if (mkdir(state_dir, 0700) < 0 && errno != EEXIST)
-		return setup_cannot(state_dir, "made", -errno, ret_error);
+		return setup_cannot(state_dir, "created", -errno, ret_error);
 	r = files_write(path, records->data, records->len, 0600, (uid_t)-1);
 	if (r < 0)
 		return setup_cannot(path, "written", r, ret_error);

@@ -50,7 +50,7 @@ static void note_unfinished(json_t *notes, const json_t *vm, const json_t *snaps
 	bool merges = field_is(snapshot, "state", "merging");
 
 	if (field_true(snapshot, "stalled"))
-		NOTE("The %s of snapshot %s has stalled: %s", merges ? "removal" : "taking",
+		NOTE("The %s of snapshot %s has stalled: %s", merges ? "removal" : "creation",
 		     name, field_text(snapshot, "text"));
 	if (!merges && field_true(snapshot, "stalled"))
 		NOTE("The VM cannot be changed, paused or moved until it is stopped and started "

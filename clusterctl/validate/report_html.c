@@ -115,10 +115,10 @@ static void write_last(const json_t *last, FILE *out)
 	const json_t *fresh = json_object_get(last, "new"), *gone = json_object_get(last, "gone");
 
 	if (!json_is_object(last)) {
-		fputs("<p>It is the first one that is on record.</p>\n", out);
+		fputs("<p>This is the first recorded validation.</p>\n", out);
 		return;
 	}
-	fputs("<p>Compared with the last one, of ", out);
+	fputs("<p>Compared with the previous validation, from ", out);
 	write_time(field_number(last, "at_ms"), out);
 	fputs(" by ", out);
 	write_text(field_text(last, "who"), out);

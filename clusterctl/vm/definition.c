@@ -116,7 +116,7 @@ static bool put_setting(json_t *request, json_t *later, const char *key, const c
 			continue;
 		if (fields[i].put(request, fields[i].field, value))
 			return true;
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s is %s, not '%s'", key,
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s must be %s, not '%s'", key,
 					    fields[i].form, value);
 		return false;
 	}

@@ -544,9 +544,9 @@ static void explain_start_refusal(const struct core *core, const Wire__Vm *vm, c
 				  size_t size)
 {
 	if (vm->owner == core->node)
-		snprintf(ret_why, size, "%s is managed by clusterd, which has it on this node and "
-			 "starts it itself: use clusterctl vm show %s to see how far it is, or "
-			 "set it managed=no first", vm->name, vm->name);
+		snprintf(ret_why, size, "%s is managed by clusterd, which has placed it on this "
+			 "node and starts it itself: use clusterctl vm show %s to see the "
+			 "progress, or set it managed=no first", vm->name, vm->name);
 	else if (vm->owner)
 		snprintf(ret_why, size, "%s is managed by clusterd, which has it on %s: use "
 			 "clusterctl vm start|migrate %s, or set it managed=no first", vm->name,

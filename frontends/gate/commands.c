@@ -113,7 +113,7 @@ static void add_options(struct call *call, const json_t *command, json_t *line)
 
 		if (value && !add_option(line, option, value))
 			call_fail(call, "bad-request", "the option '%s' requires %s", name,
-				  *field_text(option, "value") ? "a text" : "true or false");
+				  *field_text(option, "value") ? "a string" : "true or false");
 		json_object_del(given, name);
 	}
 	if (json_object_size(given))

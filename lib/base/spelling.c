@@ -69,7 +69,7 @@ void spelling_explain(const char *what, const char *typed, const char *const *wo
 {
 	const char *near = spelling_word(typed, words, words_n);
 
-	buf_printf(out, "%s is ", what);
+	buf_printf(out, "%s must be ", what);
 	spelling_list(words, words_n, out);
 	buf_printf(out, ", not '%s'", typed);
 	if (near)

@@ -358,14 +358,14 @@ static const char *explain_address(const char *typed, char room[TYPED_WHY_SIZE])
 	uint64_t port;
 
 	if (strchr(typed, '%'))
-		return "what begins with fe80 and ends in % and an interface is known on this "
-		       "cable alone: give another address of the machine";
+		return "a link-local address (fe80, with % and an interface) works only on one "
+		       "link: use another address of the machine";
 	if (!colon || text_parse_uint(colon + 1, 1, UINT16_MAX, &port) < 0)
 		return NULL;
 	address = text_valid_address(before) ? mem_strdup(before) : normalize_address(before);
 	if (!address)
 		return NULL;
-	snprintf(room, TYPED_WHY_SIZE, "it wants no port: write %.100s", address);
+	snprintf(room, TYPED_WHY_SIZE, "a port is not allowed here: write %.100s", address);
 	return room;
 }
 
@@ -378,11 +378,12 @@ const char *input_explain(enum input_kind kind, const char *typed, char room[TYP
 	if (!is_bare(typed) || (kind != TYPED_SIZE && kind != TYPED_TIME))
 		return NULL;
 	if (kind == TYPED_SIZE)
-		snprintf(room, TYPED_WHY_SIZE, "%s of what? write %sK, %sM or %sG", typed, typed,
+		snprintf(room, TYPED_WHY_SIZE,
+			 "%s needs a unit: write %sK, %sM or %sG", typed, typed,
 			 typed, typed);
 	else
 		snprintf(room, TYPED_WHY_SIZE,
-			 "%s of what? write %ss for seconds, %sm for minutes or %sms for "
+			 "%s needs a unit: write %ss for seconds, %sm for minutes or %sms for "
 			 "milliseconds", typed, typed, typed, typed);
 	return room;
 }

@@ -163,7 +163,7 @@ static int check_type(struct reading *reading)
 			      "are supported");
 	if (strcmp(os, "hvm") != 0)
 		return refuse(reading,
-			      "<os><type> is \"%.40s\": only hvm, a full machine, is run here", os);
+			      "<os><type> is \"%.40s\": only hvm is supported", os);
 	return 0;
 }
 

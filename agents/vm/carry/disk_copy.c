@@ -235,7 +235,7 @@ static int make_file(const struct disk_copy *copy, size_t at, struct buf *why)
 		r = -errno;
 	if (r == -EEXIST)
 		return say_taken(disk, why);
-	return r < 0 ? say_error(why, "made", disk->file, r) : sync_directory(disk, why);
+	return r < 0 ? say_error(why, "created", disk->file, r) : sync_directory(disk, why);
 }
 
 int disk_copy_make(const struct disk_copy *copy, struct buf *why)

@@ -230,7 +230,7 @@ static int cloud_take_pair(struct cloud_config *config, char *value, const struc
 	if (!key->repeats && values_of(config, key->name))
 		return cloud_refuse(why, "%s is given twice", key->name);
 	if (!key->take && !key->is_good(value))
-		return cloud_refuse(why, "%s is %s, not '%s'", key->name, key->form, value);
+		return cloud_refuse(why, "%s must be %s, not '%s'", key->name, key->form, value);
 	if (!values_of(config, key->name))
 		json_object_set_new(config->values, key->name, json_array());
 	values = values_of(config, key->name);

@@ -76,13 +76,13 @@ int core_force_load(struct core *core, struct force_end *ret_end, char *ret_why,
 		return -EPROTO;
 	}
 	if (!state_cluster(core->state)) {
-		snprintf(ret_why, size, "There is nothing to go on with: this node has not learnt "
-			 "of any cluster");
+		snprintf(ret_why, size,
+			 "There is nothing to recover: this node has no record of any cluster");
 		return -ENOENT;
 	}
 	if (!state_node(core->state, core->node)) {
-		snprintf(ret_why, size, "Node %u is none of cluster %s as it is on record here: "
-			 "choose another node to go on with", core->node,
+		snprintf(ret_why, size, "Node %u is not in cluster %s according to these records: "
+			 "choose another node", core->node,
 			 state_cluster(core->state)->name);
 		return -ENODEV;
 	}

@@ -169,9 +169,9 @@ static void say_cause(const struct state *state, const Wire__Command *command,
 	else if (!cause.lacking)
 		buf_append_str(text, ": no other node may run it; allow another one");
 	else if (message_is(cause.lacking, MSG_JUDGE_MEMORY))
-		buf_append_str(text, ": stop or shrink something, add memory");
+		buf_append_str(text, ": stop or shrink a VM, add memory");
 	else
-		buf_printf(text, ": the others have too little %s; stop or shrink something",
+		buf_printf(text, ": the others have too little %s; stop or shrink a VM",
 			   cause.lacking);
 }
 
@@ -182,8 +182,9 @@ static void say_drained(const struct state *state, struct buf *text)
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
 		if (node->drained && !*node->leaving && !node->gone) {
-			buf_printf(text, "; %s is drained, and takes VMs again after clusterctl "
-					 "node resume %s", node->name, node->name);
+			buf_printf(text,
+				   "; %s is drained, and accepts VMs again after clusterctl node "
+				   "resume %s", node->name, node->name);
 			return;
 		}
 	}
@@ -200,7 +201,9 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 	for (uint64_t left = nodes; left; left &= left - 1)
 		buf_printf(&text, "%s%s", left == nodes ? "" : left & (left - 1) ? ", " : " and ",
 			   node_name(state, plan_lowest(left)));
-	buf_printf(&text, " died%s, %s would have no place", loss->losses > 1 ? " at once" : "",
+	buf_printf(&text,
+		   " failed%s, %s would have nowhere to restart",
+		   loss->losses > 1 ? " at once" : "",
 		   vm_name(state, command, loss->vm));
 	if (loss->set.unplaced > 1)
 		buf_printf(&text, ", nor would %zu other VM%s", loss->set.unplaced - 1,
@@ -208,7 +211,7 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 	if (loss->set.gave_up)
 		buf_append_str(&text, " (not proven: the search ended at its limit)");
 	say_cause(state, command, projected, loss, &text);
-	buf_append_str(&text, ", or clusterctl settings set placement.admission off");
+	buf_append_str(&text, ", or run clusterctl settings set placement.admission off");
 	say_drained(state, &text);
 	snprintf(ret, size, "%s", buf_str(&text));
 	record_line(ret, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX);
@@ -338,7 +341,7 @@ static uint32_t say_place(const struct state *state, const struct loads *loads, 
 	} else if (!node && !place_one(state, loads, ready, vm, 0, why, sizeof(why))) {
 		add_part(text, "%s; it would wait until one can", why);
 	} else if (!node) {
-		add_part(text, "%s would wait for room: others that wait take what there is",
+		add_part(text, "%s would wait for capacity, because other waiting VMs come first",
 			 vm->name);
 	}
 	return node;
@@ -357,7 +360,7 @@ static void say_unchecked(const struct state *state, const Wire__Vm *vm, uint32_
 		if (name == vm->essence->loader || strncmp(name, "file ", strlen("file ")) == 0 ||
 		    host_resource_is_on_volume(state, name))
 			continue;
-		add_part(text, "that holds only if %s has %.300s, which the nodes look for when "
+		add_part(text, "this is true only if %s has %.300s, which the nodes look for when "
 			 "the VM is added", node_name(state, node), name);
 		return;
 	}
@@ -483,7 +486,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	if (vm && projected_counts(vm))
 		verdict->node = say_place(state, loads, ready, &after, vm, &text);
 	if (vm && had_failed && *vm->image && verdict->node)
-		add_part(&text, "that holds only if its saved memory can be restored this time");
+		add_part(&text, "this is true only if its saved memory can be restored this time");
 	if (vm && verdict->node && command->body_case == WIRE__COMMAND__BODY_VM_ADD)
 		say_unchecked(state, vm, verdict->node, &text);
 	state_end(state, true);

@@ -24,10 +24,10 @@ done_ ctl vm set place-n3 apart=
 has "headroom with room" 'Any one node can fail' "$(ctl headroom)"
 
 note "what would take that away is foretold, and done with a warning"
-has "the plan" 'if n3 died, place-n3 would have no place' \
+has "the plan" 'if n3 failed, place-n3 would have nowhere to restart' \
 	"$(ctl vm set place-n3 apart=service --plan 2>&1)"
 equal "what it is apart from" "" "$(ctl vm show place-n3 --json | field 'd["apart"]')"
-has "the warning" 'Warning: if n3 died' "$(ctl vm set place-n3 apart=service 2>&1)"
+has "the warning" 'Warning: if n3 failed' "$(ctl vm set place-n3 apart=service 2>&1)"
 done_ ctl vm set place-n3 apart=
 
 note "a node is emptied, and gets back what it had"

@@ -35,7 +35,7 @@ refused 1 "at most [0-9]* per guest on this cluster's nodes" add_file
 variant ''
 refused 1 'high, medium or low' add_file --set priority=highest
 refused 2 'colour' add_file --set colour=red
-refused 1 'stop_timeout is a duration like 90s or 5m' add_file --set stop_timeout=90x
+refused 1 'stop_timeout must be a duration like 90s or 5m' add_file --set stop_timeout=90x
 refused 1 'stop timeout of bad-other can be at most' add_file --set stop_timeout=9999999s
 refused 1 'owners lists n1 twice' add_file --set owners=n1,n2,n1
 refused 3 'n9' add_file --set owners=n9

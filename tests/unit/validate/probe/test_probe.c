@@ -127,7 +127,7 @@ static void test_files(void)
 	check(&found, "memory-killer", "", "yes");
 	check(&found, "security", "", "SELinux, permissive");
 	check(&found, "time-zone", "", "Europe/Berlin");
-	check(&found, "manager", "", "Pacemaker is running");
+	check(&found, "manager", "", "Pacemaker runs");
 	check(&found, "autostart", "", "web1");
 	check(&found, "libvirt-setting", "user", "default");
 	check(&found, "libvirt-setting", "group", "default");
@@ -135,7 +135,7 @@ static void test_files(void)
 	check(&found, "guest-firmware", "", "OVMF_CODE.fd OVMF_CODE_4M.fd");
 	check(&found, "libvirt-setting", "lock_manager", "nop");
 	check(&found, "libvirt-setting", "migration_port_min", "50000");
-	check(&found, "no-execute", "", "NX is disabled");
+	check(&found, "no-execute", "", "it is switched off");
 	check(&found, "slat", "", "yes");
 	check(&found, "microcode", "Xeon 5", "0x2b");
 	check(&found, "firmware", "Maker R1", "1.2");
@@ -150,7 +150,7 @@ static void test_files(void)
 	findings_free(&found);
 	probe_twins(&place, &found);
 	CU_ASSERT_EQUAL(found.n, 1);
-	check(&found, "twin", "fd00::2", "also used by another machine on card");
+	check(&found, "twin", "fd00::2", "another machine on card has it, too");
 	CU_ASSERT_TRUE(probe_is_several(root, "br1", PROBE_DEPTH));
 	CU_ASSERT_FALSE(probe_is_several(root, "br2", PROBE_DEPTH));
 	CU_ASSERT_FALSE(probe_is_several(root, "card", PROBE_DEPTH));
