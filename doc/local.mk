@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # doc: what people read: guides, design, man pages, a sample configuration.
 #
-# To add a guide: %D%/NAME.md to dist_doc_DATA, and a line in README.md. Its commands are held by
+# To add a guide: %D%/NAME.md to dist_doc_DATA, and a line in doc/README.md. Its commands are held by
 # tests/unit/clusterctl/test_pages.c, its quotes and links by tools/check-pages.
 #
 # To add a manual page: %D%/NAME.8.in, and %D%/NAME.8 in man_pages. There @confdir@, @statedir@, @rundir@ and @agentdir@ are
@@ -30,16 +30,15 @@ man_pages = \
 	%D%/clusterd.8 \
 	%D%/clusterd.conf.5
 
-dist_doc_DATA += %D%/architecture.md %D%/coming-from.md %D%/first-cluster.md %D%/glossary.md %D%/import.md %D%/operator.md
-dist_doc_DATA += %D%/disk-move.md %D%/templates.md %D%/vm-snapshots.md %D%/windows.md
-dist_doc_DATA += %D%/guest-states.md
-dist_doc_DATA += %D%/second-site.md %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md
-dist_doc_DATA += %D%/disaster-recovery.md
-dist_doc_DATA += %D%/failover.md
-dist_doc_DATA += %D%/large-clusters.md
-dist_doc_DATA += %D%/recovery.md %D%/planning.md %D%/storage.md %D%/self-fencing.md %D%/troubleshooting.md %D%/validate.md
-dist_doc_DATA += %D%/vault.md %D%/api.md %D%/console.md %D%/maintenance.md %D%/monitoring.md
-doc_DATA = %D%/clusterd.conf
+dist_doc_DATA += %D%/install.md %D%/first-cluster.md %D%/coming-from.md %D%/import.md
+dist_doc_DATA += %D%/fencing.md %D%/self-fencing.md %D%/storage.md %D%/migration.md %D%/placement.md %D%/maintenance.md
+dist_doc_DATA += %D%/templates.md %D%/vm-snapshots.md %D%/disk-move.md %D%/guest-states.md %D%/windows.md
+dist_doc_DATA += %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md %D%/vault.md %D%/second-site.md
+dist_doc_DATA += %D%/console.md %D%/operations.md %D%/monitoring.md %D%/api.md %D%/validate.md %D%/security.md
+dist_doc_DATA += %D%/large-clusters.md %D%/planning.md
+dist_doc_DATA += %D%/troubleshooting.md %D%/recovery.md %D%/disaster-recovery.md
+dist_doc_DATA += %D%/operator.md %D%/glossary.md %D%/architecture.md
+doc_DATA = %D%/clusterd.conf %D%/installed/index.md
 man_MANS = $(man_pages)
 
 FILL_PAGE = tools/fill_page$(EXEEXT)
@@ -70,5 +69,10 @@ $(man_pages): Makefile $(FILL_PAGE)
 %D%/clusterd.conf: %D%/clusterd.conf.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(fill_in) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
-EXTRA_DIST += %D%/clusterd.conf.in $(man_pages:=.in)
-CLEANFILES += %D%/clusterd.conf $(man_pages)
+# In docdir the name README.md belongs to the top one. The copy has a directory of its own, so that the checkers do not
+# take it for a guide after a build in the source tree.
+%D%/installed/index.md: %D%/README.md
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && cat $(srcdir)/%D%/README.md >$@.tmp && mv $@.tmp $@
+
+EXTRA_DIST += %D%/clusterd.conf.in $(man_pages:=.in) %D%/README.md frontends/README.md lib/README.md
+CLEANFILES += %D%/clusterd.conf %D%/installed/index.md $(man_pages)
