@@ -44,7 +44,7 @@ copy_opens_beside() { # GUEST DRIVER
 	one_boot=$(boot "$1")
 	note "a LUN without a volume is refused, and the same command opens the copy that it gets"
 	dd if=/dev/zero of="$lab_dir/array/lun2" bs=1M count=8 conv=notrunc status=none
-	refused 1 'no volume of a cluster' open_existing monday 2 "$2"
+	refused 1 'existing requires a cluster volume' open_existing monday 2 "$2"
 	copy_first_lun
 	guest_writes "$1" 257 late
 	done_ open_existing monday 2 "$2"

@@ -24,7 +24,7 @@ add_with_local_disks() { # NODE
 	done_ ctl_on "$1" vm add - --stopped <"$scratch/local.xml"
 	done_ ctl vm set $name prefer="$1"
 	until_true "it takes a start" ctl vm start $name
-	until_true "it runs on $1" runs_on $name "$1"
+	until_true "$name runs on $1" runs_on $name "$1"
 	done_ ctl vm set $name prefer=
 	steps_on
 }

@@ -28,7 +28,7 @@ switch_over() {
 }
 
 arrives() {
-	limit_s=150 until_true "it runs on $to" runs_on "$name" $to
+	limit_s=150 until_true "$name runs on $to" runs_on "$name" $to
 	ticks_on "$name"
 	equal "its boot" "$one_boot" "$(boot "$name")"
 	until_true "nothing of it is left on $from" no_qemu "$from" "$name"

@@ -20,7 +20,7 @@ begin_soak() { # OPTION...
 		"$LAB_BUILD/clusterctl/clusterctl" validate guests --emulated --max-pause "${max_pause:-5m}" --json --yes "$@" \
 		>"$scratch/result" 2>"$scratch/said" &
 	soak=$!
-	until_true "the guests write" has_said '^The guests write'
+	until_true "the guests write" has_said '^The guests are writing'
 }
 
 signal_soak() { lab exec n1 sh -c "kill -$1 \$(pgrep -P \$(cat /run/soak.pid))"; }

@@ -29,7 +29,7 @@ install_on() { # NODE
 	done_ told_alike "$records" "$(view_of "$1")"
 	equal "a definition" "$definition" "$(ctl_on "$1" vm dumpxml staying)"
 	equal "the level" "$level" "$(level)"
-	[[ $1 == n3 ]] || has "what an upgrade says" 'n3 knows' "$(ctl cluster upgrade --yes 2>&1)"
+	[[ $1 == n3 ]] || has "what an upgrade says" 'n3 (supports|knows)' "$(ctl cluster upgrade --yes 2>&1)"
 	[[ $1 != n2 ]] || report_lacks_only_n3
 	ticks_on staying
 	until_true "all nodes have the same records" agree
@@ -37,7 +37,8 @@ install_on() { # NODE
 
 # n3 hears the questions for n2's logs, and must ignore them.
 report_lacks_only_n3() {
-	has "what a report lacks" '^nodes/n3: it has clusterd 0.1.0[^|]*$' "$(ctl_on n1 report --json --output /var/tmp/report.tar.gz |
+	has "what a report lacks" '^nodes/n3: that node runs clusterd 0.1.0[^|]*$' \
+		"$(ctl_on n1 report --json --output /var/tmp/report.tar.gz |
 		field '"|".join(m["part"] + ": " + m["why"] for m in d["missing"])')"
 }
 

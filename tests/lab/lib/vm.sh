@@ -62,7 +62,7 @@ check_options() {
 		need_node "${entry%%=*}"
 	done
 	[[ -n $storage || "$luns $lun_mib" == "1 4096" ]] || misuse "there are no LUNs without --storage"
-	((luns <= 16)) || misuse "an array has at most 16 LUNs"
+	((luns <= 16)) || misuse "--luns must not exceed 16"
 }
 
 prepare_nodes() {

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for snapshots and restore points."""
+import re
+
 from .life_steps import COPIED, Cancel, Creating, free_name, has_room
 from .site import OUTSIDE
 from .step import HARDWARE, LIFE, Plain, Step, is_off, maybe, volumes_for
@@ -7,7 +9,7 @@ from .world import bare
 
 OBSTACLES = ("exists", "busy", "wrong-state", "no-capacity", "conflict")
 
-REVERTED = "reverted all the same"
+REVERTED = re.compile("was nevertheless reverted|reverted all the same")  # today, and in the last release
 
 
 class SnapshotAdd(Step):
@@ -65,7 +67,7 @@ class SnapshotRevert(Step):
 
     @property
     def in_parts(self):
-        return REVERTED in self.answer.text
+        return bool(REVERTED.search(self.answer.text))
 
     def judge_failure(self, before):
         if self.in_parts and ("No such file" in self.answer.text or not before.has_damaged_file(self.vm)):
@@ -204,7 +206,7 @@ class BackupRestore(OnPoint, Creating):
         is_obstacle = (self.answer.data or {}).get("error", {}).get("code") in OBSTACLES or any(before.troubles.values()) \
             or self.has("--in-place") and self.key not in before.vms
         # A disk that was added at the other site has no place here yet.
-        is_obstacle |= before.shape == "sites" and "say with --volume" in self.answer.text and not self.has("--volume")
+        is_obstacle |= before.shape == "sites" and "for the disks with --volume" in self.answer.text and not self.has("--volume")
         if self.key in before.points and (self.is_to_file() or not is_obstacle):
             self.wrong("data", "a listed restore point cannot be restored")
 

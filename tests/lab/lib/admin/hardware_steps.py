@@ -183,7 +183,7 @@ class DiskGrow(OnDisk):
 
     @property
     def in_parts(self):
-        return "all the same" in self.answer.text or "still grow" in self.answer.text
+        return any(words in self.answer.text for words in ("has nevertheless grown", "all the same", "still grow"))
 
     def learn(self, model, before, after):
         if self.in_parts:

@@ -13,10 +13,14 @@ from .world import ISOS, bare, twin
 
 # Words that can be arguments of an advised command, besides the names of VMs.
 ARGUMENT = re.compile(r"--[a-z-]+|[a-z_]+=[a-z0-9,]*|n\d|s\d+|vd[a-z]+|shared|second")
-FULL = re.compile("No space left|the store has no room|% full: free some space")
+# The sentence may continue after an advised command, as in "run clusterctl vm resume ash to wake it".
+COMMAND_END = re.compile(r"[.,:](?: |$)| \(| (?:to|first|instead|and|or|so|once|while)(?= |[.,:]|$)")
+# Patterns also have the words of the last release, with which the shape "mixed" starts.
+FULL = re.compile("No space left|the backup store (?:has no free space|is too full)|the store has no room|% full: free some space")
 BITMAPS = 3  # in one image, besides one for each snapshot
 DOUBT = re.compile(r"\bmay\b|not known|unknown|whether")
-DELETION = re.compile(r"\b(?:remove|delete) (?:that|this|these|those|it|them|/)")
+# Advice to delete a file once it is unused does no harm.
+DELETION = re.compile(r"^(?!Once the VM no longer uses ).*\b(?:remove|delete) (?:that|this|these|those|it|them|/)")
 
 
 def has_acted(step):
@@ -218,7 +222,8 @@ class Judge:
         if step.plan and step.answer.status != 6 and (step.plan.status == 0) != (step.answer.status == 0) \
                 and not self.is_unforeseeable(step):
             step.wrong("plan", f"the plan had said otherwise: {step.plan}")
-        if isinstance(step, events.GuestCrashes) and "kept for a dump" in self.told and self.after.vm(step.vm)["state"] != "crashed":
+        if isinstance(step, events.GuestCrashes) and re.search("(preserved|kept) for a dump", self.told) \
+                and self.after.vm(step.vm)["state"] != "crashed":
             raise Finding("status", f"an event says that {step.vm} is kept for a dump, and it is {self.after.vm(step.vm)['state']}")
         if step.answer.status:
             step.judge_failure(self.before)
@@ -240,18 +245,19 @@ class Judge:
     def is_unforeseeable(self, step):
         """No plan knows when the space ends, or whether the line works. A measurement needs a guest that runs."""
         if "it would wait" in step.plan.text:
-            return "as soon as that is possible" in step.answer.text  # the plan has said so
+            return bool(re.search("started as soon as (that is )?possible", step.answer.text))  # the plan has said so
         unchecked = re.search(r"that holds only if \S+ has (\S+),", step.plan.text)
         if step.is_refused_by_node(self.before) or unchecked and f"has no {unchecked[1]}" in step.answer.text:
             return True
-        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old \S+ has snapshots|the VM would not start)",
+        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old VM \S+ has snapshots|the VM would not start)",
                                                               step.answer.text):
             return True  # the peer tries the takeover only with a restore point
-        if self.before.has_damaged_file(step.vm) and ("can be restored this time" in step.plan.text or REVERTED in step.answer.text):
+        if self.before.has_damaged_file(step.vm) and ("can be restored this time" in step.plan.text or REVERTED.search(step.answer.text)):
             return True  # only QEMU finds out whether saved memory is whole
         if step.has("--shutdown") and (staying := (step.plan.data or {}).get("unplaced")):
             # The plan of such a drain fails as a warning.
-            return all(f"{item['vm']} cannot leave {step.given[0]}, so it is stopped" in step.answer.text for item in staying)
+            return all(re.search(f"{item['vm']} cannot leave {step.given[0]}, so it (will be|is) stopped", step.answer.text)
+                       for item in staying)
         if step.plan.status:
             return step.command == "vm migrate" and self.before.vm(step.vm)["state"] != "running"
         return bool(self.before.troubles["line"]) or bool(self.before.troubles["full"]) and bool(FULL.search(step.answer.text))
@@ -286,7 +292,7 @@ class Judge:
                 for path in re.findall(r"/[\w/@.-]*\w", line):
                     for key, files in self.after.uses.items():
                         prefix = step.site(self.world).prefix + path
-                        prefix = twin(prefix) if line.startswith("Its old files at ") else prefix
+                        prefix = twin(prefix) if line.startswith("The VM's old files at ") else prefix
                         if any(file == prefix or file.startswith(f"{prefix}/") for file in files & self.after.files) \
                                 and bare(self.after.vms[key]["name"]) not in line.replace(path, ""):
                             step.wrong("advice", f"it advises to delete {path}, which {self.after.vms[key]['name']} needs")
@@ -383,7 +389,7 @@ class Judge:
 def advice_of(step, look, number):
     """The first command that a refusal advises as a step, or None. A warning beside it is about something else."""
     found = step.answer.status == 1 and re.search(r"^(?!Warning:).*?clusterctl ([^\n;'`)]*)", step.answer.text, re.M)
-    words = re.split(r"[.,:](?: |$)", found[1])[0].split() if found else []
+    words = COMMAND_END.split(found[1])[0].split() if found else []
     length = max((length for length in (1, 2, 3) if " ".join(words[:length]) in KINDS), default=0)
     if not length:
         return None

@@ -165,7 +165,7 @@ class Clone(Creating):
         source = {**source, "read_only": [name for name in source["read_only"] if "cloud-init" not in name]}
         self.carries_over(source, self.made(after), [*COPIED, "priority", "drain", "no_ha", "schedule", "keep"])
         self.is_on_its_own(before, after)
-        left = re.search(r"stay with the source:(.*)", self.answer.text)
+        left = re.search(r"(?:are not copied from|stay with) the source:(.*)", self.answer.text)
         for key in set(re.findall(r" (\w+)=", left[1] if left else "")) - {word.split("=")[0] for word in Set.FACTS}:
             self.wrong("effect", f"it says that {key} stays with the source, and nobody has set that")
 

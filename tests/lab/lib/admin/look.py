@@ -27,7 +27,7 @@ def keeps_failing(record):
     """Its next start is so far away, or so uncertain, that the administrator stops it and does not wait."""
     if record["op"] and record["phase"] == "off" and "no node can take" in record["detail"]:
         return time.time() * 1000 > record["since_ms"] + 3000
-    has_run = record["detail"].startswith(("ended on", "was on"))
+    has_run = record["detail"].startswith(("exited on", "ended on", "was on"))
     return bool(record["retry"]) and record["retry"]["in_ms"] > 6000 and not has_run
 
 

@@ -138,7 +138,7 @@ class Step:
 
     def is_refused_by_node(self, before):
         """The manual says that no plan knows of inactive disks, nor of backing files before the first start."""
-        return "it came here paused" in self.answer.text or \
+        return "live-migrated here while paused" in self.answer.text or "it came here paused" in self.answer.text or \
             "backing file" in self.answer.text and not (before.record(self.vm) or {}).get("chain_last")
 
     def has(self, word):
