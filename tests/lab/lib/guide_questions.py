@@ -10,7 +10,7 @@ import sys
 ASKS = re.compile(r"(?:status|headroom|validate|plan|balance|consolidate|why|why-not|what-if|settings get|events|"
                   r"(?:node|vm|fence|volume|operation|incident|cpu) (?:list|show|test|devices|baseline|check|dumpxml))\b|.* --plan\b")
 # What goes on for ever, is about a file or a LUN of its own, or leaves something open.
-LEFT_OUT = re.compile(r"--follow|validate guests|naa\.|--html|--snapshot|[A-Z]{2}|…|\b\d+$")
+LEFT_OUT = re.compile(r"--follow|--now|validate guests|naa\.|--html|--snapshot|[A-Z]{2}|…|\b\d+$")
 NAMES = {r"\b(?:vms|data\d|fast)\b": "shared", r"\b(?:dc|app)\d\b": "db1"}
 
 questions = set()

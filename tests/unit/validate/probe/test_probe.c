@@ -150,7 +150,7 @@ static void test_files(void)
 	findings_free(&found);
 	probe_twins(&place, &found);
 	CU_ASSERT_EQUAL(found.n, 1);
-	check(&found, "twin", "fd00::2", "another machine on card has it, too");
+	check(&found, "twin", "fd00::2", "also used by another machine on card");
 	CU_ASSERT_TRUE(probe_is_several(root, "br1", PROBE_DEPTH));
 	CU_ASSERT_FALSE(probe_is_several(root, "br2", PROBE_DEPTH));
 	CU_ASSERT_FALSE(probe_is_several(root, "card", PROBE_DEPTH));
