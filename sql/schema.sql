@@ -10,7 +10,7 @@
 -- the blob for entries of the log; of key and value, 8 bytes, for numbers.
 
 -- promised, applied_index, applied_epoch, disk_id, node; alone and alone_voters, together and
--- together_voters: of two voters, core/replica.h; records and entries: a sum over what is there
+-- together_voters: of two voters, core/log/replica.h; records and entries: a sum over what is there
 CREATE TABLE meta (
 	key   TEXT PRIMARY KEY,
 	value INTEGER NOT NULL,

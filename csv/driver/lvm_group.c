@@ -379,7 +379,7 @@ void lvm_group_find_active(const char *root, const char *name, struct lvm_group_
 
 /*
  * Behind its label, LVM keeps a ring of texts, and a header with the place of the valid one, which
- * it writes last (lib/format_text/layout.h of lvm2). A text begins with the name and the device.
+ * it writes last (format_text/layout.h of lvm2). A text begins with the name and the device.
  */
 struct text_header {
 	uint32_t checksum;
