@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "clusterctl/client/confirm.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/client/selection.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -96,6 +97,9 @@ static void say_who_is_left(const struct turn *turns, size_t n)
 				   : turns[i].exit == EXIT_UNKNOWN ? &unknown
 								   : &failed;
 
+		if (turns[i].exit != EXIT_OK || !turns[i].is_asked)
+			job_summarize("%s: %s", turns[i].name, list == &failed ? "failed"
+				      : list == &unknown ? "result unknown" : "not tried");
 		if (turns[i].exit != EXIT_OK || !turns[i].is_asked)
 			buf_printf(list, "%s%s", list->len ? "," : "", turns[i].name);
 	}

@@ -15,6 +15,7 @@
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/report/show.h"
 #include "conf/conf.h"
 #include "file/file.h"
@@ -321,6 +322,18 @@ static void restore_each(struct campaign *campaign)
 	}
 }
 
+/* A VM that was simply restored has no text. */
+static void summarize_rows(const json_t *rows)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+		if (*field_text(row, "text"))
+			job_summarize("%s: %s (%s)", field_text(row, "vm"),
+				      field_text(row, "result"), field_text(row, "text"));
+}
+
 static void row_of_result(struct table *table, const json_t *row, void *context)
 {
 	char time[SHOW_TIME_SIZE];
@@ -368,5 +381,6 @@ int restore_all(struct ctl *ctl, const struct cli_call *call)
 	campaign.cluster = field_text(json_object_get(status, "cluster"), "name");
 	ctl->has_many = true;
 	restore_each(&campaign);
+	summarize_rows(campaign.rows);
 	return show_records(ctl, &list, campaign.rows) ?: campaign.exit;
 }

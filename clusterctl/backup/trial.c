@@ -13,6 +13,7 @@
 #include "clusterctl/backup/trial_files.h"
 #include "clusterctl/cli/exit_status.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/client/job.h"
 #include "clusterctl/vm/libvirt_host.h"
 #include "domain/sandbox.h"
 #include "process/clock.h"
@@ -35,6 +36,8 @@ static void give_up(int signal)
 	static const char text[] = "clusterctl: libvirt on this node is not responding\n";
 
 	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	job_advise("libvirt on the node is not responding");
+	job_end(EXIT_UNKNOWN);
 	_exit(EXIT_UNKNOWN);
 }
 
@@ -225,8 +228,10 @@ int trial_run(const struct trial *trial, struct trial_result *ret, struct buf *w
 	subprocess_let_signals();
 	alarm(0);
 	/* Everything is cleaned up, and whoever has interrupted this wants no further trial. */
-	if (r == -EINTR)
+	if (r == -EINTR) {
+		job_step(0, "booting the guest"); /* ends a cancelled job with a message */
 		raise(SIGTERM);
+	}
 	if (r == 0)
 		*ret = result;
 	return r;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
 #include "process/run.h"
+#include "wire/limits.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -16,6 +17,7 @@
 #include <unistd.h>
 
 enum { GRACE_MS = 5000 }; /* between SIGTERM and SIGKILL */
+enum { LAST_WORDS_MAX = 4096, CAUSE_MAX = 300 }; /* of a tool that talks */
 
 /* ---- signals ---- */
 
@@ -80,12 +82,21 @@ bool subprocess_interrupted(void)
 /* A tool that wrote to the terminal itself would fail when that closes. */
 static void pass_on(void *context, const char *text)
 {
+	struct buf *last = context;
+
 	fputs(text, stderr);
+	buf_append_str(last, text);
+	if (last->len > LAST_WORDS_MAX) {
+		_cleanup_(freep) char *all = buf_steal_str(last);
+
+		buf_append_str(last, all + strlen(all) - LAST_WORDS_MAX);
+	}
 }
 
 int subprocess_run(struct subprocess *tool)
 {
 	const struct subprocess_limits *limits = &tool->limits;
+	_cleanup_(buf_free) struct buf last = { 0 };
 	const struct run run = {
 		.argv = &tool->words,
 		.output_max = TOOL_TEXT_MAX,
@@ -101,7 +112,7 @@ int subprocess_run(struct subprocess *tool)
 		.directory = tool->directory,
 		.joins_errors = tool->talks,
 		.heard = tool->talks ? pass_on : tool->heard,
-		.context = tool->context,
+		.context = tool->talks ? &last : tool->context,
 	};
 	struct run_result result;
 	int r = run_program(&run, NULL, 0, limits->time_ms ? limits->time_ms : RUN_FOREVER,
@@ -113,6 +124,7 @@ int subprocess_run(struct subprocess *tool)
 	buf_free(&tool->err);
 	tool->out = result.output;
 	tool->err = result.errors;
+	buf_append_str(&tool->err, buf_str(&last));
 	tool->status = result.exited ? result.status : -1;
 	if (result.timed_out)
 		return subprocess_interrupted() ? -EINTR : -ETIMEDOUT;
@@ -141,6 +153,15 @@ char *subprocess_why(const struct subprocess *tool, int error)
 		return mem_strdup("it was interrupted");
 	if (error != -ECHILD)
 		return mem_printf("%s cannot be run: %s", name, strerror(-error));
+	/* The terminal with its output may be gone. */
+	if (tool->talks && strstr(said, "error: ")) {
+		said = strstr(said, "error: ") + strlen("error: ");
+		line = mem_printf("%s failed: %.*s", name, (int)wire_text_fit(said, CAUSE_MAX),
+				  said);
+		if (strstr(line, "\n\n"))
+			*strstr(line, "\n\n") = '\0';
+		return table_clean(line);
+	}
 	if (tool->talks)
 		return mem_printf("%s failed; see its output above", name);
 	/* The first line is the cause, and begins with the program's name. */

@@ -34,6 +34,16 @@ static bool write_text(int fd, const char *text)
 	return write(fd, text, strlen(text)) >= 0;
 }
 
+static void write_with_advice(int fd, const char *before, const char *after)
+{
+	if (isatty(fd))
+		write_text(fd, "\r\033[K");
+	write_text(fd, before);
+	write_text(fd, *board->advice ? "; " : "");
+	write_text(fd, board->advice);
+	write_text(fd, after);
+}
+
 /* Code that has something to clean up holds the signals, and all other code may end at once. */
 static void obey_cancel(int signal)
 {
@@ -42,12 +52,11 @@ static void obey_cancel(int signal)
 	board->was_interrupted = true;
 	if (subprocess_interrupt())
 		return;
-	if (isatty(STDERR_FILENO))
-		write_text(STDERR_FILENO, "\r\033[K");
-	write_text(STDERR_FILENO, "clusterctl: " CANCELLED "\n");
+	write_with_advice(STDERR_FILENO, "clusterctl: " CANCELLED, "\n");
 	if (owes_json)
-		write_text(STDOUT_FILENO, "{\"error\": {\"code\": \"wrong-state\", \"text\": \""
-			   CANCELLED "\"}}\n");
+		write_with_advice(STDOUT_FILENO,
+				  "{\"error\": {\"code\": \"wrong-state\", \"text\": \"" CANCELLED,
+				  "\"}}\n");
 	job_end(EXIT_FAILED);
 	_exit(EXIT_FAILED);
 }
@@ -55,6 +64,8 @@ static void obey_cancel(int signal)
 static void die_of_signal(int number)
 {
 	board->was_interrupted = true;
+	if (*board->advice)
+		write_with_advice(STDERR_FILENO, "clusterctl: the command was interrupted", "\n");
 	signal(number, SIG_DFL);
 	raise(number);
 }
@@ -89,6 +100,7 @@ static void open_job(struct ctl *ctl, const char *vm)
 	if (shared == MAP_FAILED)
 		return;
 	board = shared;
+	board->has_many = ctl->has_many;
 	board->kind = ctl->call->command->job;
 	snprintf(board->subject, sizeof(board->subject), "%s", ctl->has_many ? "several VMs" : vm);
 	snprintf(board->step, sizeof(board->step), "starting");
@@ -160,24 +172,60 @@ void job_no_return(void)
 void job_advise(const char *advice)
 {
 	if (board)
-		snprintf(board->advice, sizeof(board->advice), "%s", advice);
+		text_copy(board->advice, sizeof(board->advice), advice);
 }
 
-void job_hear(const char *line, bool is_failure)
+/* The end of the output says what to do, so the beginning gives way. */
+static void append_line(char text[JOB_TEXT_SIZE], const char *line)
 {
-	char *text;
-	size_t len;
+	size_t len = strlen(text);
+	_cleanup_(freep) char *all =
+		mem_printf("%s%s%s", text, !len ? "" : text[len - 1] == '.' ? " " : ". ", line);
 
-	/* The failure that a cancel causes is no news. */
-	if (!board || board->has_ended ||
-	    (is_failure && subprocess_was_interrupted() && !board->is_past_return))
-		return;
-	text = is_failure ? board->failures : board->said;
-	len = strlen(text);
-	len += (size_t)snprintf(text + len, JOB_TEXT_SIZE - len, "%s%s",
-				!len ? "" : text[len - 1] == '.' ? " " : "; ", line);
-	if (len >= JOB_TEXT_SIZE)
-		memcpy(text + JOB_TEXT_SIZE - sizeof("..."), "...", sizeof("..."));
+	len = strlen(all);
+	if (len < JOB_TEXT_SIZE)
+		memcpy(text, all, len + 1);
+	else
+		snprintf(text, JOB_TEXT_SIZE, "...%s", all + len - JOB_TEXT_SIZE + sizeof("..."));
+}
+
+void job_hear(const char *line)
+{
+	if (board && !board->has_ended)
+		append_line(board->said, line);
+}
+
+void job_summarize(const char *format, ...)
+{
+	_cleanup_(freep) char *line = NULL;
+	va_list args;
+
+	va_start(args, format);
+	line = mem_vprintf(format, args);
+	va_end(args);
+	if (board && !board->has_ended)
+		append_line(board->summary, line);
+}
+
+void job_note_interrupt(void)
+{
+	if (board)
+		board->was_interrupted = true;
+}
+
+void job_defer_cancel(bool defers)
+{
+	sigset_t cancel;
+
+	sigemptyset(&cancel);
+	sigaddset(&cancel, JOB_CANCEL_SIGNAL);
+	if (board)
+		sigprocmask(defers ? SIG_BLOCK : SIG_UNBLOCK, &cancel, NULL);
+}
+
+bool job_is_listed(void)
+{
+	return board && board->operation;
 }
 
 bool job_has_begun(void)
@@ -192,9 +240,9 @@ void job_end(int exit)
 	signal(JOB_CANCEL_SIGNAL, SIG_IGN);
 	if (subprocess_was_interrupted())
 		board->was_interrupted = true;
-	/* These lines are only about the last VM. */
-	if (*present_vm && exit == EXIT_OK)
-		board->said[0] = '\0';
+	/* The present VM was finished in spite of the cancel, and the others were skipped. */
+	if (board->has_many && exit == EXIT_FAILED)
+		board->is_past_return = false;
 	board->exit = exit;
 	board->has_ended = true;
 	shutdown(reporter_fd, SHUT_WR);

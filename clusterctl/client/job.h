@@ -31,12 +31,19 @@ void job_advance(void *context, uint64_t bytes);
  * that a cancelled job never leaves files that the cluster may or may not use.
  */
 void job_no_return(void);
-/* Sets the advice that ends the result if the job is not done; "" removes it. */
+/* Sets the advice for a job that is not done; "" removes it. It must need no quoting in JSON. */
 void job_advise(const char *advice);
 
 /* Keeps a line that the user is shown for the result, because the terminal may be gone. */
-void job_hear(const char *line, bool is_failure);
+void job_hear(const char *line);
+/* The result of a job for several VMs consists of these lines instead. */
+void job_summarize(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* For code that catches Ctrl-C itself. */
+void job_note_interrupt(void);
+/* Defers a cancel, or lets it in again. */
+void job_defer_cancel(bool defers);
 bool job_has_begun(void);
+bool job_is_listed(void);
 /* Reports the exit status of the command. Only the first call counts. */
 void job_end(int exit);
 

@@ -97,37 +97,38 @@ static void report_running(struct reporter *reporter)
 	if (!*who || atomic_exchange(&reporter->board->is_cancelled, true))
 		return;
 	snprintf(reporter->cancelled_by, sizeof(reporter->cancelled_by), "%s", who);
-	if (getppid() == reporter->command)
-		kill(reporter->command, JOB_CANCEL_SIGNAL);
+	if (getppid() != reporter->command)
+		return;
+	kill(reporter->command, JOB_CANCEL_SIGNAL);
+	/* It may have been suspended with Ctrl-Z. */
+	kill(reporter->command, SIGCONT);
 }
 
 /* Returns the outcome, and appends the text that goes with it. */
 static const char *judge_end(const struct reporter *reporter, struct buf *text)
 {
 	const struct job_board *board = reporter->board;
-	const char *outcome = "unknown";
+	bool is_done = board->has_ended && board->exit == EXIT_OK;
+	const char *output = *board->summary || (board->has_many && is_done) ? board->summary
+									     : board->said;
+	const char *outcome = is_done ? "done" : "unknown";
 
-	if (board->has_ended && board->exit == EXIT_OK) {
-		buf_append_str(text, board->said);
-		return "done";
-	}
-	if (board->was_interrupted && !board->is_past_return) {
+	if (!is_done && board->was_interrupted && !board->is_past_return) {
 		outcome = "cancelled";
 		buf_printf(text, "stopped by %s while %s",
 			   board->is_cancelled ? reporter->cancelled_by : "Ctrl-C or a signal",
 			   board->step);
-		if (*board->failures)
-			buf_printf(text, "; %s", board->failures);
 	} else if (!board->has_ended) {
 		buf_printf(text, "the command was killed while %s", board->step);
 		if (!*board->advice)
 			buf_append_str(text, "; check the VM, and repeat the command if needed");
-	} else {
-		outcome = board->exit == EXIT_UNKNOWN ? "unknown" : "failed";
-		buf_append_str(text, *board->failures ? board->failures : board->said);
+	} else if (!is_done && board->exit != EXIT_UNKNOWN) {
+		outcome = "failed";
 	}
-	if (*board->advice)
-		buf_printf(text, "; %s", board->advice);
+	if (*output)
+		buf_printf(text, text->len ? " (last output: %s)" : "%s", output);
+	if (*board->advice && !is_done)
+		buf_printf(text, "%s%s", text->len ? "; " : "", board->advice);
 	return outcome;
 }
 

@@ -12,14 +12,15 @@
 #include <stdint.h>
 
 #define JOB_CANCEL_SIGNAL SIGUSR1
-enum { JOB_LINE_SIZE = 200, JOB_TEXT_SIZE = 600 };
+enum { JOB_LINE_SIZE = 200, JOB_TEXT_SIZE = 700 };
 
 /* The memory that a command shares with its reporter. The last byte of each text stays 0. */
 struct job_board {
 	const char *kind;
 	char subject[JOB_LINE_SIZE], step[JOB_LINE_SIZE], advice[JOB_LINE_SIZE];
 	char said[JOB_TEXT_SIZE];	/* since the step began */
-	char failures[JOB_TEXT_SIZE];
+	char summary[JOB_TEXT_SIZE];
+	bool has_many;
 	_Atomic uint64_t done, total;
 	atomic_bool is_past_return, was_interrupted, has_ended;
 	atomic_int exit;

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/cli/subprocess.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/client/normalize.h"
@@ -20,7 +21,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-enum { RETRY_PAUSE_MS = 200 };
+enum { RETRY_PAUSE_MS = 200, JOB_PATIENCE_MS = 60000 };
 
 /* ---- errors ---- */
 
@@ -123,21 +124,36 @@ void ctl_close(struct ctl *ctl)
 	ctl_disconnect(ctl);
 }
 
-bool ctl_connect(struct ctl *ctl, struct ctl_error *ret_error)
-{
-	int r = ctl->client ? 0 : client_open(ctl->socket, &ctl->client);
-
-	if (r == 0)
-		return true;
-	*ret_error = error_of_errno(ctl, r);
-	return false;
-}
-
 /* Whether the daemon was there and went away, or is about to be there. */
 static bool is_absence(int r)
 {
 	return r == -ECONNRESET || r == -EPIPE || r == -ECONNREFUSED || r == -ENOENT ||
 	       r == -ENOTCONN;
+}
+
+/* Hours of copying must not fail because the daemon restarts just when they end. */
+static int open_client(struct ctl *ctl)
+{
+	while (!ctl->client) {
+		int r = client_open(ctl->socket, &ctl->client);
+
+		ctl->absent_ms = is_absence(r) ? ctl->absent_ms ?: clock_ms() : 0;
+		if (!ctl->absent_ms || !job_is_listed() || subprocess_interrupted() ||
+		    clock_ms() > ctl->absent_ms + JOB_PATIENCE_MS)
+			return r;
+		clock_sleep(RETRY_PAUSE_MS);
+	}
+	return 0;
+}
+
+bool ctl_connect(struct ctl *ctl, struct ctl_error *ret_error)
+{
+	int r = open_client(ctl);
+
+	if (r == 0)
+		return true;
+	*ret_error = error_of_errno(ctl, r);
+	return false;
 }
 
 static uint64_t session_deadline_ms(uint64_t end_ms, const struct ctl *ctl)
@@ -157,7 +173,7 @@ static int session_ask_retrying(struct ctl *ctl, json_t *request, uint64_t end_m
 
 	ctl->repeated = false;
 	for (;;) {
-		r = ctl->client ? 0 : client_open(ctl->socket, &ctl->client);
+		r = open_client(ctl);
 		if (r == 0)
 			r = client_ask(ctl->client, request, clock_until(end_ms), ret);
 		else if (!retry_end_ms)
@@ -180,9 +196,13 @@ static bool session_ask(struct ctl *ctl, json_t *request, int timeout_ms, json_t
 			struct ctl_error *ret_error)
 {
 	struct client_reply reply = { 0 };
+	int r = open_client(ctl);
 	uint64_t end_ms = session_deadline_ms(clock_ms() + (uint64_t)timeout_ms, ctl);
-	int r = session_ask_retrying(ctl, request, end_ms, &reply);
 
+	/* A cancel in the middle of a request would leave its outcome unknown. */
+	job_defer_cancel(true);
+	r = r ?: session_ask_retrying(ctl, request, end_ms, &reply);
+	job_defer_cancel(false);
 	json_decref(request);
 	if (r < 0) {
 		*ret_error = error_of_errno(ctl, r);
@@ -358,7 +378,7 @@ void ctl_say(const char *format, ...)
 	text = mem_vprintf(format, args);
 	va_end(args);
 	clean = table_clean(text);
-	job_hear(clean, false);
+	job_hear(clean);
 	fprintf(stderr, "%s\n", clean);
 }
 
@@ -400,9 +420,10 @@ static void print_error(struct ctl *ctl, const struct ctl_error *error)
 int ctl_fail(struct ctl *ctl, struct ctl_error *error)
 {
 	int exit = error->exit == EXIT_OK ? EXIT_FAILED : (int)error->exit;
+	_cleanup_(freep) char *clean = table_clean(error->text);
 
-	job_hear(error->text, true);
-	ctl_say("%s: %s", ctl_cli.program, error->text);
+	fprintf(stderr, "%s: %s\n", ctl_cli.program, clean);
+	job_hear(clean);
 	print_error(ctl, error);
 	if (exit == EXIT_NO_SUCH)
 		suggest_name(ctl, error);

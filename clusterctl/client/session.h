@@ -41,6 +41,7 @@ struct ctl {
 	bool repeated;         /* the last question was asked again: its first answer got lost */
 	bool silent;           /* an answer is on stdout already */
 	bool has_many;         /* the command works on several VMs in turn */
+	uint64_t absent_ms;    /* since when the daemon refuses connections; 0: it does not */
 	struct client *client; /* NULL until the first question */
 	/* With a selection: where an operation is left, to be waited for after all are begun. */
 	struct change_later *later;

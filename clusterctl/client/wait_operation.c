@@ -23,6 +23,7 @@ static volatile sig_atomic_t interrupted;
 static void on_interrupt(int signal)
 {
 	interrupted = 1;
+	job_note_interrupt();
 }
 
 /* Ctrl-C ends the wait with a message, instead of killing the process silently. */

@@ -8,7 +8,6 @@
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/verify.h"
 #include "clusterctl/backup/verify_due.h"
-#include "clusterctl/cli/subprocess.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
@@ -61,7 +60,7 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 	text = table_clean(field_text(*ret, "text"));
 	line = mem_printf("%s %s: %s: %s", field_text(*ret, "vm"), field_text(*ret, "point"),
 			  field_text(*ret, "result"), text);
-	job_hear(line, field_is(*ret, "result", "failed"));
+	job_hear(line);
 	if (!ctl->json)
 		puts(line);
 	fflush(stdout);
@@ -137,8 +136,7 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 	    (!subject_is_due(&subject, is_leader) || subject_verify(ctl, &subject, &row, &error)))
 		return row;
 	if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
-		job_hear(error.text, true);
-		if (is_leader && !cli_has(ctl->call, "plan") && !subprocess_was_interrupted())
+		if (is_leader && !cli_has(ctl->call, "plan"))
 			tell_not_verified(ctl, query.name, &error);
 		ctl_say("the backup of %s was not verified: %s",
 			field_text(vm, "name"), error.text);
@@ -148,6 +146,12 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 	}
 	ctl_error_free(&error);
 	return row;
+}
+
+/* A guest without an agent is unknown each week, which must not hide failures. */
+static bool has_failed(const json_t *row)
+{
+	return field_is(row, "result", "failed") || field_is(row, "result", "not-tried");
 }
 
 static int verify_due(struct ctl *ctl)
@@ -168,14 +172,14 @@ static int verify_due(struct ctl *ctl)
 	json_array_foreach(vms, i, vm) {
 		json_t *row = verify_if_due(ctl, vm, is_leader);
 
-		/* A guest without an agent is unknown each week, which must not hide failures. */
-		if (field_is(row, "result", "failed") || field_is(row, "result", "not-tried"))
+		if (has_failed(row))
 			exit = EXIT_FAILED;
 		if (row)
 			json_array_append_new(rows, row);
-		if (subprocess_was_interrupted())
-			break;
 	}
+	json_array_foreach(rows, i, vm)
+		if (has_failed(vm))
+			job_summarize("%s: %s", field_text(vm, "vm"), field_text(vm, "text"));
 	if (ctl->json)
 		return ctl_print_json(json_incref(rows)) ?: exit;
 	if (json_array_size(rows) == 0)

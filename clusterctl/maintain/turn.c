@@ -8,6 +8,8 @@
 #include "wire/limits.h"
 
 enum { PAUSE_MS = 500, REASON_MAX = 600 };
+/* A job that was lost while its daemon was away needs a quorum and a moment to report again. */
+enum { JOB_PAUSES = 10 };
 
 bool turn_fail(struct turn *turn, const char *format, ...)
 {
@@ -109,6 +111,7 @@ void turn_work(struct ctl *ctl)
 {
 	struct turn turn = { .ctl = ctl };
 	char why[CONF_WHY_SIZE];
+	unsigned pauses = 0;
 
 	conf_of_node(&turn.conf, why);
 	for (;;) {
@@ -116,7 +119,10 @@ void turn_work(struct ctl *ctl)
 		const char *next;
 
 		/* This wait may take hours, so the cluster checks the step only after it. */
-		if (field_number(record, "waits_for")) {
+		if (field_number(record, "waits_for"))
+			pauses = JOB_PAUSES;
+		if (pauses) {
+			pauses -= !json_is_false(json_object_get(record, "current"));
 			clock_sleep(PAUSE_MS);
 			continue;
 		}

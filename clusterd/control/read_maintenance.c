@@ -88,6 +88,7 @@ int read_turn(struct read_request *reading, const struct view_source *source, js
 	view_set_number(json, "away", maintenance_count(run, TURN(PATCHING), TURN(REBOOTING)));
 	view_set_number(json, "waits_for",
 			awaited_job(source, maintenance_turn(run, source->node)));
+	view_set_bool(json, "current", source->standing.open);
 	view_set_bool(json, "witness", node->witness);
 	view_set_number(json, "settle_s",
 			state_setting_number(source->state, SET_MAINTAIN_SETTLE_S));

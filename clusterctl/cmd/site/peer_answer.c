@@ -355,7 +355,7 @@ int cmd_peer_answer(struct ctl *ctl, const struct cli_call *call)
 	if (!answer_question(ctl, &asked, &error)) {
 		_cleanup_(freep) char *clean = table_clean(error.text);
 
-		job_hear(clean, true);
+		job_hear(clean);
 		job_end(error.exit ?: EXIT_FAILED);
 		json_decref(asked.answer);
 		asked.answer =
@@ -364,6 +364,10 @@ int cmd_peer_answer(struct ctl *ctl, const struct cli_call *call)
 					  error.exit == EXIT_NO_DAEMON);
 	} else if (notes >= 0) {
 		json_object_set_new(asked.answer, "notes", notes_of(notes));
+	}
+	if (*field_text(asked.answer, "problem")) {
+		job_hear(field_text(asked.answer, "problem"));
+		job_end(EXIT_FAILED);
 	}
 	copies_free(&asked.copies);
 	site_close(&asked.site);

@@ -215,6 +215,7 @@ static bool ask_to_take(struct change_of_sides *sides, json_t **ret_answer,
 	uint64_t end_ms = 0;
 
 	job_no_return();
+	job_advise("the VM may be running at the other site, or not at all: repeat the command");
 	job_step(0, "waiting for %s to take the VM over", peer_name(sides));
 	if (*handed_point(sides))
 		ctl_say("Asking %s to take over the VM", peer_name(sides));
@@ -293,6 +294,7 @@ static int fail_on_the_way(struct change_of_sides *sides, struct ctl_error *erro
 	const char *name = sides->name;
 	int exit = ctl_fail(sides->ctl, error);
 
+	job_advise("");
 	if (has_yielded(sides))
 		return exit;
 	if (replica_side_is(sides->vm, "away"))

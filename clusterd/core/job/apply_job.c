@@ -21,6 +21,7 @@ static void tell_outcome(struct apply *apply, uint64_t id, const char *why)
 	_cleanup_(freep) char *subject = text_valid_name(op->vm_name, WIRE_NAME_MAX)
 						 ? mem_printf("vm %s", op->vm_name)
 						 : mem_strdup("cluster");
+	bool may_leave_off = op->kind == WIRE__OPERATION__KIND__REPLICA_SWITCH;
 	char kind[WIRE_NAME_MAX] = "";
 
 	wire_enum_word(&wire__operation__kind__descriptor, (int)op->kind, kind, sizeof(kind));
@@ -31,8 +32,8 @@ static void tell_outcome(struct apply *apply, uint64_t id, const char *why)
 	else if (op->outcome == OUTCOME(FAILED))
 		apply_event(apply, SEVERITY(ERROR), id, subject, MSG_JOB_FAILED, kind, where, why);
 	else if (op->outcome == OUTCOME(CANCELLED))
-		apply_event(apply, SEVERITY(INFO), id, subject, MSG_JOB_CANCELLED, kind, where,
-			    why);
+		apply_event(apply, may_leave_off ? SEVERITY(WARNING) : SEVERITY(INFO), id, subject,
+			    MSG_JOB_CANCELLED, kind, where, why);
 	else
 		apply_event(apply, SEVERITY(WARNING), id, subject, MSG_JOB_UNKNOWN, kind, where,
 			    why);

@@ -5,10 +5,11 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/job/job.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "messages/maintain.h"
 
-/* A run that was meant for the night must not begin at noon. */
+/* A run that was meant for the night must not begin at noon, not even after a long job. */
 enum { MISSED_MS = 3600 * 1000 };
 
 /* With a reason, the turn fails. */
@@ -87,6 +88,10 @@ void leader_maintenance(struct core *core, struct update *update)
 		update_wake(update, core->now_ms + (run->not_before_ms - core->wall_ms));
 	else if (run->not_before_ms && core->wall_ms > run->not_before_ms + MISSED_MS)
 		propose_turn(core, next, next->step, MSG_MAINTAIN_MISSED, update);
+	else if (run->not_before_ms && !maintenance_count(run, TURN(DONE), TURN(DONE)) &&
+		 job_on_node(core->state, next->node))
+		update_wake(update,
+			    core->now_ms + (run->not_before_ms + MISSED_MS + 1 - core->wall_ms));
 	else
 		propose_turn(core, next, TURN(PREPARING), "", update);
 }

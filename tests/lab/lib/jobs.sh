@@ -51,7 +51,7 @@ hang_up() {
 cancel_job() {
 	done_ ctl_on "$watcher" operation cancel "$job"
 	done_ job_shows "cancelled .*stopped by root.* via $watcher"
-	until_true "the command has failed" grep -q '^exit 1' "$scratch/terminal"
+	until_true "the command has failed" grep -qw '^exit 1' "$scratch/terminal"
 }
 
 kill_job() {

@@ -25,7 +25,12 @@ disturb_job '^clone cloned n1 running copying .* 100' vm clone source cloned --s
 kill_daemon n1
 until_true "all are up" all_up
 done_ job_shows running
-finish_job
+lab exec n1 systemctl stop clusterd
+release_job
+until_true "the copies are complete while the daemon is away" test -d "$lab_dir/shared/cloned"
+lab exec n1 systemctl start clusterd
+done_ ctl_on n2 operation wait "$job"
+until_true "all are up" all_up
 done_ exists cloned
 
 disturb_job '^restore restored n1 running copying .* 100' vm backup restore source --as restored
@@ -38,6 +43,7 @@ done_ exists restored
 until_true "n1 is patched" turn_is "done 0"
 
 disturb_job '^verify source n1 running booting' vm backup verify source --timeout 1h
+lab exec n1 kill -STOP "$(command_pid)"
 done_ ctl_on n3 operation cancel "$job"
 until_true "the guest of the test is gone" no_qemu n1
 

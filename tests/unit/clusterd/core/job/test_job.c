@@ -147,6 +147,16 @@ static void test_patching_waits(void)
 	CU_ASSERT(said_has(TURN_OF_N3->reason, SAID(MSG_MAINTAIN_TOO_LONG)));
 }
 
+static void test_window_is_kept(void)
+{
+	begin();
+	CU_ASSERT_FATAL(ask(2, mem_printf("{'maintain_ask':{'order':{'run':'true','turns':"
+					  "[{'node':3}],'not_before_ms':%" PRIu64 "}}}",
+					  world_wall_ms(world) + 5000)));
+	work_for(3700000);
+	CU_ASSERT(said_has(TURN_OF_N3->reason, SAID(MSG_MAINTAIN_MISSED)));
+}
+
 UNIT_MAIN("clusterd/core/job/job", { "life", test_life }, { "silence", test_silence },
 	  { "failures of nodes", test_failures_of_nodes }, { "limits", test_limits },
-	  { "patching waits", test_patching_waits })
+	  { "patching waits", test_patching_waits }, { "window is kept", test_window_is_kept })
