@@ -50,6 +50,7 @@ static const struct limit limits[] = {
 	{ "FenceCall", "secret", WIRE_SECRET_MAX, 0, false },
 	{ "Channel", "secret", WIRE_SECRET_MAX, 0, false },
 	{ "Channel", "params", 0, 8, false },
+	{ "Progress", "obstacle", WIRE_TEXT_MAX, 0, false },
 	{ "Told", "key", 100, 0, false },
 	{ "Notice", "items", 0, 16, false },
 	{ "Outbox", "told", 0, 128, false },
