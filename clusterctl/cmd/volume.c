@@ -265,7 +265,7 @@ int cmd_volume_add(struct ctl *ctl, const struct cli_call *call)
 	    (cli_has(call, "format") || cli_has(call, "format-anyway"))) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
 				       "--existing keeps the data on the volume, while --format "
-				       "erases it: use only one of them");
+				       "creates an empty volume: use only one of them");
 		return ctl_fail(ctl, &error);
 	}
 	/* A path alone is a directory, and a host with one an export, as mount(8) has them. */

@@ -47,8 +47,9 @@ EXTRA_DIST += %D%/schema.proto
 BUILT_SOURCES += %D%/schema.pb-c.h
 CLEANFILES += %D%/schema.pb-c.c %D%/schema.pb-c.h
 
+# A build directory of an older version may have the header in wire/, where it would be found first.
 %D%/schema.pb-c.c: %D%/schema.proto
-	$(AM_V_GEN)$(MKDIR_P) %D% && \
+	$(AM_V_GEN)rm -f wire/schema.pb-c.h && $(MKDIR_P) %D% && \
 		$(PROTOC_C) --proto_path=$(srcdir)/lib --c_out=lib $(srcdir)/%D%/schema.proto
 
 # One run makes both; the recipe only brings back a header somebody removed alone.

@@ -12,6 +12,7 @@
 #include "messages/disk_move.h"
 #include "messages/fence.h"
 #include "messages/guest.h"
+#include "messages/job.h"
 #include "messages/judge.h"
 #include "messages/maintain.h"
 #include "messages/outside.h"
