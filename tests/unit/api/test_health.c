@@ -66,11 +66,11 @@ static const struct {
 	const char *text;
 } rows[] = {
 	[WELL] = { STATUS_WELL,
-	  "Every VM does what it should: it runs or moves, is paused or off." },
+	  "Every VM is in its wanted state: running, migrating, paused or off." },
 	[UNMANAGED] = { STATUS_WELL,
-	  "A VM is set managed=no, whatever it does." },
+	  "A VM has managed=no, whatever its state." },
 	[UNMEANT] = { STATUS_WELL,
-	  "A VM is not protected, because it is set ha=no." },
+	  "A VM is not protected because it has ha=no." },
 	[NODE] = { STATUS_WARNING,
 	  "A node is not up." },
 	[NO_LIBVIRT] = { STATUS_WARNING,
@@ -78,61 +78,62 @@ static const struct {
 	[UNSTEADY] = { STATUS_WARNING,
 	  "A node was cut off from the others repeatedly." },
 	[UNPROVABLE] = { STATUS_WARNING,
-	  "The last test of a node's fence device failed, and it has no other good one." },
+	  "A node's fence device failed its last test, and the node has no other working "
+	  "device." },
 	[PASSING] = { STATUS_WARNING,
-	  "A VM that should run is starting or waits for its turn to start, for the first time "
-	  "or after its node failed." },
+	  "A VM is starting or is queued to start, for the first time or after its node failed." },
 	[RUNS_ON] = { STATUS_WARNING,
-	  "A VM is unknown because clusterd on its node was stopped or does not answer; "
-	  "it probably runs." },
+	  "A VM is probably running, but its state is unknown because clusterd on its node is "
+	  "stopped or does not answer." },
 	[UNPROTECTED] = { STATUS_WARNING,
 	  "A VM is not protected." },
 	[PLACE] = { STATUS_WARNING,
-	  "A VM runs on another node than its owners or prefer say." },
+	  "A VM is running on a node that its owners or prefer setting does not list." },
 	[NOT_OFF] = { STATUS_WARNING,
 	  "A VM should be off or paused, but is not." },
 	[CHANGED] = { STATUS_WARNING,
 	  "A VM was changed outside the cluster." },
 	[HANGS] = { STATUS_WARNING,
-	  "A VM runs, but its guest was found to hang." },
+	  "A VM is running, but its guest is hung." },
 	[FORCED] = { STATUS_WARNING,
-	  "A new cluster was forced, and not all of its nodes have joined it or were "
+	  "A new cluster was forced, and some of its nodes have neither joined nor been "
 	  "removed." },
 	[OWN_BACKUP] = { STATUS_WARNING,
-	  "The cluster has a store, and its own backup is missing, has failed or is overdue." },
+	  "The cluster has a backup store, but the cluster backup is missing, has failed or is "
+	  "overdue." },
 	[WAITS] = { STATUS_WARNING,
-	  "A VM waits for its disks after cluster restore." },
+	  "A VM is waiting for its disks after cluster restore." },
 	[DISARMED] = { STATUS_WARNING,
 	  "The cluster is disarmed: lost nodes are not fenced." },
 	[RING] = { STATUS_WARNING,
-	  "Not all nodes use the latest corosync.conf, if clusterd maintains it." },
+	  "clusterd maintains corosync.conf, and not all nodes use the latest version." },
 	[WEAK] = { STATUS_WARNING,
-	  "Neither of two nodes would continue alone, or only one of them votes." },
+	  "In a two-node cluster, neither node could continue alone, or only one node votes." },
 	[ROOM] = { STATUS_WARNING,
-	  "If a node failed, a VM would have no place on the others." },
+	  "If a node failed, one of its VMs would not fit on the other nodes." },
 	[MISSES_FILE] = { STATUS_WARNING,
-	  "A VM misses a file that it needs, even if it is off." },
-	[BREAKS_RULE] = { STATUS_WARNING, "A rule apart or together is broken." },
+	  "A file that a VM needs is missing, even if the VM is off." },
+	[BREAKS_RULE] = { STATUS_WARNING,
+	  "An apart or together rule is violated." },
 	[LACKS_VOLUME] = { STATUS_WARNING,
-	  "A node does not reach a volume, or has a problem with it, such as a path "
-	  "that is down." },
+	  "A node cannot access a volume, or has a problem with it, such as a path that is "
+	  "down." },
 	[FULL] = { STATUS_WARNING,
 	  "A volume is at least 90 % full." },
 	[NO_QUORUM] = { STATUS_CRITICAL,
-	  "There is no quorum, or this node has not joined its cluster yet, or its "
-	  "version keeps it out." },
+	  "There is no quorum, this node has not joined its cluster yet, or its version is "
+	  "incompatible." },
 	[DISPUTED] = { STATUS_CRITICAL,
 	  "The nodes' copies of the records differ." },
 	[DOWN] = { STATUS_CRITICAL,
-	  "A VM should run, but is stopped, saved or failed, or is paused by a disk "
-	  "error." },
+	  "A VM should be running, but is stopped, saved, failed, or paused by a disk error." },
 	[RETRIED] = { STATUS_CRITICAL,
-	  "A VM should run, but its start has failed, even if it is tried again." },
+	  "A VM should be running, but has failed to start, even if the start is being retried." },
 	[UNKNOWN] = { STATUS_CRITICAL,
-	  "A VM should run, but is unknown because its node is lost, or because a node "
-	  "that has to look for it cannot." },
+	  "A VM should be running, but its state is unknown because its node is lost, or a node "
+	  "cannot check whether it runs there." },
 	[NO_VOLUME] = { STATUS_CRITICAL,
-	  "No running node reaches a volume." },
+	  "A volume is not accessible from any running node." },
 };
 
 struct judge_case {
