@@ -230,7 +230,7 @@ static void test_cases(void)
 		{ "waits for disks", WAITS, NULL, NULL,
 		  "{\"unmanaged\": true, \"detail_message\": \"cluster-backup.vm-waits\"}",
 		  STATUS_WARNING,
-		  "WARNING: VM web1 is waiting for its disks to be restored: run clusterctl vm "
+		  "WARNING: VM web1 is waiting for its disks: clusterctl vm "
 		  "backup restore --all" },
 		{ "disarmed", DISARMED,
 		  "{\"cluster\": {\"disarm\": {\"who\": \"root\", \"reason\": \"a switch\", "
@@ -311,7 +311,7 @@ static void test_cases(void)
 		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is failed: no disk "
 		  "(gave up; run clusterctl vm start web1 to try again)" },
 		{ "unknown", UNKNOWN, NULL, NULL, "{\"state\": \"unknown\"}", STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should be running, but its state is unknown" },
+		  "CRITICAL: VM web1 should be running but is unknown" },
 		{ "without quorum", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"last_known\": \"running\", \"why\": \"last "
 		  "known: running on n1; no quorum\", \"protected\": {\"ok\": false}}",
@@ -320,7 +320,7 @@ static void test_cases(void)
 		{ "is being looked for", PASSING, NULL, NULL,
 		  "{\"state\": \"unknown\", \"phase\": \"off\", \"op\": 7, \"why\": \"asked\"}",
 		  STATUS_WARNING,
-		  "WARNING: VM web1 should be running, but its state is unknown: asked" },
+		  "WARNING: VM web1 should be running but is unknown: asked" },
 		{ "waits for a look", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"phase\": \"off\", \"op\": 7, \"detail\": "
 		  "\"waits until n2 (and 1 more) has looked whether it runs there already: it "
@@ -328,14 +328,14 @@ static void test_cases(void)
 		  "it; or vouch that it runs nowhere: "
 		  "clusterctl vm accept --not-running web1\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should be running, but its state is unknown: waits until n2 "
+		  "CRITICAL: VM web1 should be running but is unknown: waits until n2 "
 		  "(and 1 more) has looked whether it runs there already: it was off, and no fence "
 		  "device says that it still is, repair its device or start it; or vouch that it "
 		  "runs nowhere: clusterctl vm accept --not-running web1" },
 		{ "unknown, and why", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"detail\": \"old\", \"why\": \"n2 is lost\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should be running, but its state is unknown: n2 is lost" },
+		  "CRITICAL: VM web1 should be running but is unknown: n2 is lost" },
 		{ "a fault of a disk", DOWN, NULL, NULL,
 		  "{\"state\": \"stopped\", \"detail\": \"n1: disk vda (/a) is not there (no "
 		  "'/a' (uid:6): No such file)\"}",
@@ -526,7 +526,7 @@ static void test_advice_for_many(void)
 		const char *state, *detail, *command, *text;
 	} cases[] = {
 		{ "unknown", "vouch for it", ": clusterctl vm accept --not-running ",
-		  "2 VMs should be running, but their state is unknown: vouch for it: clusterctl "
+		  "2 VMs should be running but are unknown: vouch for it: clusterctl "
 		  "vm accept --not-running NAME (web1, web2)" },
 		{ "failed", "no disk", NULL,
 		  "2 VMs should be running but are failed: no disk (gave up; run clusterctl vm "
