@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // An administrator's day. It begins with web1 on n1 and db1 on n2, and with the users of tests/lab/lib/console.sh.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { EFFECTS } from "../../frontends/console/dialogs/effects.js";
 import { DESKTOP, ctl, farCtl, lab, open, serve, steps, until } from "./browser.js";
 
@@ -77,7 +78,7 @@ await steps({
   async "the drain wizard goes on after a reload"() {
     await ui.go("");
     await ui.node("n2").getByRole("link", { name: "Drain" }).click();
-    await ui.sees("while it runs", ui.row("db1"));
+    await ui.sees("live migration", ui.row("db1"));
     await ui.audit("drain");
     await ui.button("Drain n2").click();
     await ui.sees("n2 is empty: you can");
@@ -88,13 +89,13 @@ await steps({
 
   async "while the node is away, only a typed name vouches that a VM does not run there"() {
     lab(["service", "n2", "stop", "clusterd"]);
-    await ui.sees("n2 is away");
+    await ui.sees("n2 is not up. Resume");
     lab(["ctl", "vm", "add", "-", "--no-wait"], lab(["guest", "unsure"]));
     await ui.go("vms/unsure");
-    await ui.button("It does not run there").click();
-    await ui.sees(/does not run on n2\. .* run twice/);
+    await ui.button("It is not running there").click();
+    await ui.sees(/is not running on n2\. .* run twice/);
     assert.equal(await ui.button("Accept changes").count(), 0);
-    await ui.confirmByName("It does not run there", "unsure");
+    await ui.confirmByName("It is not running there", "unsure");
     assert.deepEqual(vm("unsure").not_looked, []);
     ctl("vm", "stop", "unsure", "--force");
     ctl("vm", "remove", "unsure");
@@ -106,7 +107,7 @@ await steps({
     await ui.sees("Bring it back", ui.body.locator("[aria-current=step]"));
     await ui.shot("back");
     await ui.act("Resume");
-    await ui.sees("The maintenance is over");
+    await ui.sees("Maintenance is complete");
     await until("db1 is back", () => vm("db1").owner_name === "n2");
   },
 
@@ -140,9 +141,9 @@ await steps({
     await ui.go("vms/db1/hardware");
     await ui.button("Insert CD").click();
     await ui.fill({ Image: "shared:none.iso" });
-    await ui.sees(/there is no .*none.iso/i);
+    await ui.sees(/none.iso does not exist/);
     await ui.fill({ Image: "shared:installer.iso" });
-    await ui.sees(/cannot get a new drive/);
+    await ui.sees(/a drive cannot be added to a running guest/);
     await ui.audit("insert-cd");
     await ui.confirm("Insert CD");
     await ui.sees("At its next start");
@@ -179,7 +180,7 @@ await steps({
     await ui.button("Cancel").click();
     ctl("node", "drain", "n3");
     await ui.go("");
-    await ui.sees(/no place.*apart=pair/, ui.body.locator(".health"));
+    await ui.sees(/(no other node could run it|nowhere to restart).*apart=pair/, ui.body.locator(".health"));
     assert.doesNotMatch(await ui.body.locator(".health").innerText(), /add memory/);
     await ui.shot("no-place");
     ctl("node", "resume", "n3");
@@ -234,7 +235,7 @@ await steps({
     await ui.act("Remove", {}, { within: ui.row("at-2") });
     await ui.go("vms/fresh/backups");
     assert(await ui.button("Back up now").isDisabled());
-    await ui.act("Add store", { "How": "A directory that all nodes share already", "Name": "store", "Directory": process.env.CONSOLE_STORE,
+    await ui.act("Add store", { "How": "A directory that all nodes already share", "Name": "store", "Directory": process.env.CONSOLE_STORE,
       "It is the same directory on all nodes": true });
     await until("all nodes have the store", () => !ctl("volume", "show", "store").missing_on.length);
     await ui.act("Back up now");
@@ -263,7 +264,7 @@ await steps({
   async "hardware and definition"() {
     await ui.go("vms/fresh/hardware");
     await more();
-    await ui.act("Switch off");
+    await ui.act("Power off");
     await ui.act("Settings", { Memory: "160M", Tags: "new" }, { verb: "Save" });
     assert.deepEqual([vm("fresh").essence.memory_mib, vm("fresh").tags], [160, ["new"]]);
     await ui.act("Add disk", { "Volume and size": "shared:16M" });
@@ -271,7 +272,7 @@ await steps({
     await ui.sees("BIOS");
     await ui.audit("hardware");
     await ui.go("vms/fresh/definition");
-    await ui.act("Edit", { "libvirt's XML": vm("fresh").xml.replace("</name>", "</name><title>edited</title>") }, { verb: "Save" });
+    await ui.act("Edit", { "libvirt XML": vm("fresh").xml.replace("</name>", "</name><title>edited</title>") }, { verb: "Save" });
     assert.match(vm("fresh").xml, /edited/);
   },
 
@@ -303,7 +304,7 @@ await steps({
     const before = firstDisk("fresh").source;
     await ui.go("vms/fresh/backups");
     await ui.button("Restore").click();
-    await ui.fill({ How: "In place of its present disks" });
+    await ui.fill({ How: "In place of its current disks" });
     await ui.sees("Type fresh to confirm");
     await ui.audit("restore");
     await ui.confirmByName("Restore", "fresh");
@@ -327,6 +328,23 @@ await steps({
     assert.equal(vm("twin").essence.memory_mib, 64);
   },
 
+  async "the overview shows the progress of a job on another node, and cancels it"() {
+    const card = ui.body.locator(".card", { hasText: "Running jobs" });
+    await ui.go("");
+    // hold_jobs has put a qemu-img there that does not exit after it has copied.
+    const line = "PATH=/clusterstorage/.slow:$PATH clusterctl vm import /clusterstorage/held.raw --name held --bus virtio --stopped";
+    const command = spawn(`${process.env.lab_dir}/lab`, ["exec", "n2", "sh", "-c", line], { stdio: ["ignore", "inherit", "inherit"] });
+    await ui.sees(/held on n2: copying .*, 100 % of 16 MiB/, card);
+    assert.equal(await card.getByRole("progressbar").evaluate(bar => bar.value), 100);
+    await ui.audit("job");
+    await ui.act("Cancel operation", {}, { within: card });
+    await card.waitFor({ state: "detached" });
+    await until("the command has exited", () => command.exitCode !== null);
+    const { outcome, text } = ctl("operation", "list").findLast(one => one.subject === "held");
+    assert.deepEqual([command.exitCode, outcome, ctl("vm", "list").some(one => one.name === "held")], [1, "cancelled", false]);
+    assert.match(text, /by alice/);
+  },
+
   async "a second site gets a replica"() {
     farCtl(...ctl("peer", "token").command.split(" ").slice(1));
     const [name, addresses, , token] = farCtl("peer", "token").command.split(" ").slice(3);
@@ -347,12 +365,12 @@ await steps({
     // Guests this small would hardly be worth a move.
     ctl("settings", "set", "placement.overhead_mib", "1024");
     await ui.go("");
-    await ui.sees(/evens the nodes: n1 uses \d+ % .*apart=shop/);
+    await ui.sees(/balances the nodes: n1 uses \d+ % .*apart=shop/);
     await ui.audit("recommendation");
     await ui.button(/^Move to n/).click();
     await ui.succeeds();
     assert.notEqual(vm("web1").owner_name, vm("db1").owner_name);
-    await ui.body.getByText("Broken now").waitFor({ state: "detached" });
+    await ui.body.getByText("Currently violated").waitFor({ state: "detached" });
   },
 
   async "keys and channels"() {
@@ -375,15 +393,15 @@ await steps({
   async "patching stops at a hook that fails, and is given up"() {
     await ui.go("nodes");
     await ui.button("Patch nodes").click();
-    await ui.sees("these nodes take turns");
+    await ui.sees("on these nodes in turn");
     await ui.audit("patching-plan");
     await keyboard.press("Escape");
     ctl("maintain", "start", "--yes", "--run", "true", "--before", "echo '<b>no</b>'; false");
     await ui.sees("<b>no</b>", ui.row("preparing failed"));
     await ui.audit("patching");
-    await ui.act("Give up");
-    await ui.sees("Cancelled. Ordered by");
-    await ui.sees("not begun");
+    await ui.act("Cancel patching");
+    await ui.sees("Cancelled. Requested by");
+    await ui.sees("not started");
   },
 
   async "a fence device is added with its password, and the cluster validated"() {
@@ -412,7 +430,8 @@ await steps({
       for (const button of body.querySelectorAll("td button")) {
         button.click();
         await new Promise(resolve => setTimeout(resolve, 10));
-        if (/undefined|\[object/.test(body.querySelector("dialog")?.textContent)) names.push(button.textContent);
+        // The help of vm import uses libvirt's term.
+        if (/(?<!domain is )undefined|\[object/.test(body.querySelector("dialog")?.textContent)) names.push(button.textContent);
       }
       return names;
     });
@@ -424,16 +443,16 @@ await steps({
     const olga = await open(await serve("n1", "olga"));
     await olga.go("nodes/n2");
     await olga.act("Test");
-    assert.match(await olga.button("Remove", olga.row("bmc-n2")).getAttribute("title"), /needs the role administrator/);
+    assert.match(await olga.button("Remove", olga.row("bmc-n2")).getAttribute("title"), /requires the administrator role/);
     await olga.page.close();
   },
 
   async "a reader is told why nothing can be changed"() {
     const rita = await open(await serve("n1", "rita"));
     await rita.go("vms/web1/screen");
-    await rita.sees("This needs the role operator.");
+    await rita.sees("This requires the operator role.");
     await rita.button("Shut down").press("Enter");
-    await rita.sees("rita has the role reader");
+    await rita.sees("rita has the reader role");
     assert.equal(await rita.dialog.count(), 0);
   },
 });

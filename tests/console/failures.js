@@ -25,8 +25,9 @@ await steps({
     await ui.sees("2 VMs back after");
     await ui.audit("incident");
     await ui.button("Copy report").click();
-    await ui.sees("is in the clipboard");
-    assert.match(await ui.page.evaluate(() => window.navigator.clipboard.readText()), /n3 was lost[^]*bmc-n3: proven off[^]*web1: runs on/);
+    await ui.sees("was copied to the clipboard");
+    assert.match(await ui.page.evaluate(() => window.navigator.clipboard.readText()),
+      /n3 was lost[^]*bmc-n3: confirmed off[^]*web1: running on/);
     await ui.go("vms/web1/events");
     await ui.sees(/Restarted on n\d, because n3 was lost/);
   },

@@ -56,7 +56,7 @@ await steps({
     send([...nodes.map(node => ({ ...node, record: { ...node.record, fenceable: false } })), changed("vms", sample("vms").id,
       { power_loss: false }), problem(1, "cluster-backup"), problem(2, "vms-unprotected")]);
     await ui.sees("It cannot be fenced", ui.node("n3"));
-    await ui.sees("not if it loses power");
+    await ui.sees("would not if the node and its BMC both lose power");
     await ui.shot("unfenced");
     await ui.go("vms/fresh");
     await ui.button("Start").click();
@@ -100,7 +100,7 @@ await steps({
     await ui.go("");
     send([...gone("vms", [...real.filter(one => one.table === "vms").map(one => one.id), ...range(1000, i => 1000 + i)]),
       ...gone("nodes", range(9, i => 4 + i)), ...range(3, node), ...range(455, i => guest(i, i < 385 ? 1 : i < 445 ? 2 : 3))]);
-    await ui.sees("384 running VMs, 512 vCPUs (8 per processor)", ui.node("n1"));
+    await ui.sees("384 running VMs, 512 vCPUs (8 per CPU)", ui.node("n1"));
     await ui.sees("guest384", ui.node("n1"));
     await ui.audit("dense");
     await timed("64 nodes with 8,000 VMs drawn", [...range(64, node), ...range(7615, i => guest(385 + i, 2 + i % 63))], ".compact");
@@ -108,7 +108,7 @@ await steps({
     await ui.sees("guest384", ui.node("n1"));
     await ui.audit("many-nodes");
     await ui.go("nodes");
-    await ui.sees("512 (8 per processor)");
+    await ui.sees("512 (8 per CPU)");
     await ui.shot("many-nodes-list");
     send([...gone("vms", range(8000, i => 1000 + i)), ...gone("nodes", range(61, i => 4 + i)), ...real]);
   },
@@ -121,10 +121,10 @@ await steps({
       who: "root", node_name: "n1", for_ms: 72 * 3600e3, begun_ms: now - 30 * 3600e3, at_ms: now, figures, ...members } })]);
     await ui.go("");
     show({});
-    await ui.body.getByRole("link", { name: "Show the soak" }).click();
+    await ui.body.getByRole("link", { name: "Show the soak test" }).click();
     await ui.sees("6 of 6 pairs");
     await ui.audit("soak");
-    await ui.button("Stop the soak").click();
+    await ui.button("Stop the soak test").click();
     await ui.sees("No other VM is touched", ui.dialog);
     await ui.button("Cancel").click();
     show({ at_ms: now - 3600e3 });
@@ -160,7 +160,7 @@ await steps({
     assert(await ui.dialog.locator("button.danger").isDisabled());
     await ui.button("Cancel").click();
     await ui.button("cluster upgrade").click();
-    await ui.sees(/from feature level 1 to 2.*no way back/);
+    await ui.sees(/from feature level 1 to 2.*cannot be undone/);
     assert(await ui.dialog.locator("button.danger").isEnabled());
     await ui.button("Cancel").click();
   },
@@ -176,6 +176,6 @@ await steps({
     send(real);
     await ui.sees("Overview");
     await ui.page.clock.fastForward(31000);
-    await ui.sees("has stopped answering");
+    await ui.sees("has stopped responding");
   },
 });

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { riskOf } from "../../frontends/console/dialogs/risks.js";
 import { Terminal, keyText } from "../../frontends/console/guest/terminal.js";
+import { brokenRuleOf } from "../../frontends/console/lib/advice.js";
 import { run } from "../../frontends/console/lib/daemon.js";
 import { model } from "../../frontends/console/lib/model.js";
 import { searchVms } from "../../frontends/console/lib/vm_search.js";
@@ -33,10 +34,17 @@ test("keys", () => assert.deepEqual(
   ["\x03", "", "\x1b[A", ""]));
 
 test("a command for more VMs than a request holds", () =>
-  assert.rejects(run(["vm", "start", Array.from({ length: 10000 }, (_, i) => `web${i}`).join()]), /at most 64 KiB: select fewer/));
+  assert.rejects(run(["vm", "start", Array.from({ length: 10000 }, (_, i) => `web${i}`).join()]), /limited to 64 KiB: select fewer/));
 
 test("the figures of a large VM in an old cluster", () => assert.deepEqual(
   [bytes(64 * 2 ** 40), duration(3650 * 86400e3), when(2 ** 32 * 1000).slice(0, 7)], ["64 TiB", "3650 days", "2106-02"]));
+
+test("a recommendation names only a rule of its own VM", () => {
+  const broken = ["rule apart=shop: web10 and db1 are on the same node", "rule together=app: web1 and node are not on the same node",
+    "rule spread=dns: ns1 and ns2 are among too many VMs in the same failure domain"];
+  assert.deepEqual(["db1", "web1", "node", "ns1", "domain", "shop"].map(name => broken.indexOf(brokenRuleOf(name, broken))),
+    [0, 1, 1, 2, -1, -1]);
+});
 
 test("the search for VMs", () => {
   const vms = [{ name: "Web1", state: "running", owner_name: "n1", to_name: "", tags: ["shop"], protection: "yes" },

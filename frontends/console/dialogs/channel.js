@@ -3,11 +3,11 @@
 import { commandTask, openDialog } from "./dialog.js";
 import { field, fields } from "./fields.js";
 
-const KINDS = [["mail", "Mail"], ["webhook", "Webhook: Slack, ntfy, …"], ["program", "A program of yours"],
-  ["heartbeat", "Heartbeat: a call each minute"]];
+const KINDS = [["mail", "Mail"], ["webhook", "Webhook: Slack, ntfy, …"], ["program", "Your own program"],
+  ["heartbeat", "Heartbeat: one request per minute"]];
 const CA = { title: "Certificates to trust", help: "optional: a file on each node" };
 const PARAMETERS = {
-  mail: { to: { example: "ops@example.org", help: "several with commas" }, from: { help: "optional" } },
+  mail: { to: { example: "ops@example.org", help: "separate addresses with commas" }, from: { help: "optional" } },
   webhook: { format: { choices: [["", "default (json)"], "json", "slack", ["text", "text (ntfy)"], "alertmanager"] }, ca: CA },
   program: { name: { title: "Program", help: "a file in /etc/clusterd/notify.d, on each node" } },
   heartbeat: { ca: CA },
@@ -21,7 +21,7 @@ function task(values, old) {
   const changes = Object.keys(PARAMETERS[values.kind]).filter(key => (values[key] ?? "") !== (old?.params[key] ?? "")).map(pair);
   const secrets = Object.keys(secretsOf(values.kind)).filter(key => values[key]).map(pair);
   if (!values.channel) return "Give the channel a name.";
-  if (!changes.length && !secrets.length) return old ? "Nothing is changed yet." : "Say where the messages go.";
+  if (!changes.length && !secrets.length) return old ? "No changes yet." : "Enter a destination for the messages.";
   if (values.url && old?.params.url) changes.push("url=");
   return commandTask(old ? "notify set" : "notify add", secrets.length ? ["--secret-stdin"] : [],
     [values.channel, ...old ? [] : [values.kind], ...changes], secrets.length ? `${secrets.join("\n")}\n` : undefined);

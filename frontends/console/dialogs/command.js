@@ -15,8 +15,8 @@ const SELECTION = /[,=*?[]/;
 const FEW_FIELDS = 4;
 
 function whyNot(command) {
-  if (!hasRole(command.role)) return `This needs the role ${command.role}; ${model.me.user} has the role ${model.me.role}.`;
-  if (model.lost) return "clusterd does not answer on this node.";
+  if (!hasRole(command.role)) return `This requires the ${command.role} role; ${model.me.user} has the ${model.me.role} role.`;
+  if (model.lost) return "clusterd is not responding on this node.";
   return command.changes && !isCurrent() ? "Nothing can be changed without quorum." : "";
 }
 
@@ -52,9 +52,9 @@ function wordsOf(input, value) {
 function secretOf(command) {
   if (!command.options.some(option => option.name === "secret-stdin")) return null;
   if (command.words.startsWith("notify"))
-    return { prefix: "", title: "Secrets", rows: 2, help: "url=…, token=… or user=NAME:PASSWORD, one on each line; stored encrypted" };
+    return { prefix: "", title: "Secrets", rows: 2, help: "url=…, token=… or user=NAME:PASSWORD, one per line; stored encrypted" };
   if (command.words.startsWith("cluster")) return { prefix: "", title: "Passphrase", type: "password" };
-  return { prefix: "password=", title: "Password", type: "password", help: "if it needs one; stored encrypted" };
+  return { prefix: "password=", title: "Password", type: "password", help: "if required; stored encrypted" };
 }
 
 /**
@@ -90,7 +90,7 @@ function taskOf(command, given, { usual, rare, fixed, secret }, values) {
   const stdin = secret && values.secret ? `${secret.prefix}${values.secret}\n` : undefined;
   const options = [...fixed, ...collect(all.filter(input => !input.isArg)), ...stdin ? ["--secret-stdin"] : []];
   const task = commandTask(command.words, options, [...given, ...collect(args)], stdin);
-  return SELECTION.test(task.name ?? "") ? "Name only one: each must be confirmed by its name." : task;
+  return SELECTION.test(task.name ?? "") ? "Enter only one name: each must be confirmed separately." : task;
 }
 
 /**

@@ -87,7 +87,7 @@ const underWay = new Set();
 export async function runAtOnce(title, task) {
   if (underWay.has(task.line)) return;
   underWay.add(task.line);
-  const id = note("busy", title, "Under way…");
+  const id = note("busy", title, "In progress…");
   noteEnd(title, await task.go().catch(asFailure), id);
   underWay.delete(task.line);
 }
@@ -113,7 +113,7 @@ export function openDialog(design) {
 
 function close(dialog) {
   if (dialog !== shown) return;
-  if (dialog.busy) dialog.noteId = note("busy", dialog.title, "Under way…");
+  if (dialog.busy) dialog.noteId = note("busy", dialog.title, "In progress…");
   shown = null;
   redraw();
 }
@@ -149,7 +149,7 @@ async function submit(dialog) {
 function forecast(dialog, task) {
   const isOurs = job => job.on_name === model.status.node.name && job.begun_ms >= dialog.begunMs;
   if (dialog.busy)
-    return [notice("busy", "Under way… It continues if you close this dialog."), runningJobs().filter(isOurs).map(jobProgress)];
+    return [notice("busy", "In progress… It continues if you close this dialog."), runningJobs().filter(isOurs).map(jobProgress)];
   if (dialog.ran) return outcome(dialog.ran, "good", dialog.stays && !dialog.isBrief);
   if (typeof task === "string") return hint(task);
   const effect = !(dialog.planned && isRefused(dialog.planned)) && task.effect?.();

@@ -11,8 +11,8 @@ const switchedBy = name => named(listed("fences"), name)?.node_names;
 const lostNode = id => numbered("incidents", id)?.name ?? `The node of incident ${id}`;
 const peerOf = ({ to }) => to ?? "its peer";
 const gets = ([name, ...pairs]) => `${name} would get ${pairs.join(", ") || "a new secret"}.`;
-const twice = ({ force }) => force && "If the other site has it too, it may run twice.";
-const tested = options => options["no-test"] ? "It would not be tested." : "It would be tested, which switches nothing.";
+const twice = ({ force }) => force && "If the other site also has the VM, it may run at both sites.";
+const tested = options => options["no-test"] ? "It would not be tested." : "It would be tested without powering anything off.";
 const unmounted = name => `${name} would be unmounted on all nodes, so no VM with a disk on it could start. ` +
   "That is refused while such a VM runs.";
 
@@ -24,36 +24,36 @@ function placed(name) {
 function accept([name], options) {
   const vm = detail({ do: "vm", name }).data;
   if (options["not-running"])
-    return [`You would vouch that ${name} does not run on ${vm?.not_looked.join(", ") || "the nodes that could not look"}.`,
-      "If it runs there, it will run twice, and two guests write to its disks. Look there first, with virsh list."];
-  return [`The cluster would take the definition and disks of ${name} as they are now.`,
+    return [`You would confirm that ${name} is not running on ${vm?.not_looked.join(", ") || "the unchecked nodes"}.`,
+      "If it is running there, it will run twice, and both guests will write to its disks. Check there first with virsh list."];
+  return [`The cluster would accept the definition and disks of ${name} as they are now.`,
     vm?.changed_outside && `Changed: ${vm.changed_outside}.`,
-    vm?.chain_seen && "Its disks are not those of its last run: if they are older, the guest loses what it wrote since."];
+    vm?.chain_seen && "Its disks are not the ones it last ran with. If they are older, the guest loses everything written since."];
 }
 
 function cancel([name]) {
   const vm = named(model.vms, name);
-  return vm?.to_name ? `${name} would stay on ${vm.from_name}, unless its move to ${vm.to_name} is in its last moments.`
-    : `${name} would stay where it is. A move that waits, the move of a disk, or the merge of a snapshot would end.`;
+  return vm?.to_name ? `${name} would stay on ${vm.from_name}, unless its move to ${vm.to_name} is about to finish.`
+    : `${name} would stay where it is. A queued migration, a disk move or a snapshot merge would be cancelled.`;
 }
 
 function addDisk([name, where], options) {
   const [, volume, size] = where.match(/^([^/:]+):([\d.]+[KMGT]?)$/i) ?? [];
   const free = named(model.volumes, volume)?.free_mib;
   const disk = size ? `a new, empty disk of ${size} on ${volume}${free ? ` (${mib(free)} free)` : ""}` : `${where} as a disk`;
-  return `${name} would get ${disk}, ${named(model.vms, name)?.runs && !options["next-start"] ? "while it runs" : "from its next start"}.`;
+  return `${name} would get ${disk}, ${named(model.vms, name)?.runs && !options["next-start"] ? "while it runs" : "at its next start"}.`;
 }
 
 function importVm(files, { from, warm, name, stopped }) {
   if (warm || !files.length) return "";
-  if (from) return `The cluster would take over ${files[0]} from libvirt on ${from}. If it runs, it keeps running.` +
+  if (from) return `The cluster would take over ${files[0]} from libvirt on ${from}. If it is running, it keeps running.` +
     (stopped ? "" : " If it is off, it is started.");
   return `${files.join(", ")} would become ${name ? `the VM ${name}` : "a VM"}, which ${stopped ? "stays off" : "starts at once"}.`;
 }
 
 function removeFence([name]) {
   const bare = switchedBy(name)?.filter(node => !listed("fences").some(one => one.name !== name && one.node_names.includes(node)));
-  return [`The cluster would forget ${name} and its password.`, bare && (bare.length
+  return [`${name} and its password would be removed from the cluster.`, bare && (bare.length
     ? `${bare.join(", ")} would have no fence device: VMs there fail over only if a watchdog or the storage can fence the node.`
     : "Each of its nodes has another fence device.")];
 }
@@ -66,14 +66,14 @@ function arm() {
 function upgrade(_, options) {
   const { name, feature_level: level, feature_possible: possible } = model.status.cluster;
   const behind = options["leave-behind"];
-  if (possible <= level && !behind) return `${name} would stay at feature level ${level}, the highest that all nodes know.`;
-  return [`${name} would go from feature level ${level} to ${behind ? `the highest that all nodes but ${behind} know` : possible}.`,
-    "Older versions of clusterd could no longer take part. There is no way back."];
+  if (possible <= level && !behind) return `${name} would stay at feature level ${level}, the highest that all nodes support.`;
+  return [`${name} would go from feature level ${level} to ${behind ? `the highest that all nodes but ${behind} support` : possible}.`,
+    "Older versions of clusterd could no longer join the cluster. This cannot be undone."];
 }
 
 const validate = (_, options) => [`${count(model.nodes.length, "node")} would be checked while the VMs run.`,
   options.reset && `${options.reset} would be reset by its watchdog.`,
-  options.switch && `${options.switch} would be switched off and on by each of its fence devices.`,
+  options.switch && `${options.switch} would be powered off and on by each of its fence devices.`,
   options.speed && "The network between the nodes would be put under load.",
   options.device && `The LUN ${options.device} would be written to.`,
   options["move-owners"] && "Each node would own each volume in turn."];
@@ -87,86 +87,87 @@ function set([name, value]) {
 /** @type {Record<string, (args: any, options: any) => string | any[]>} */
 export const EFFECTS = {
   "vm start": ([name], { cold }) => `${name} would ${cold ? "boot, and lose any saved memory"
-    : named(model.vms, name)?.state === "saved" ? "go on from its saved memory" : "start"}.`,
-  "vm stop": ([name], { force }) => force ? `${placed(name)} would be switched off at once. What is not yet on its disks is lost.`
+    : named(model.vms, name)?.state === "saved" ? "resume from its saved memory" : "start"}.`,
+  "vm stop": ([name], { force }) => force ? `${placed(name)} would be powered off at once. Unsaved data would be lost.`
     : `${placed(name)} would be asked to shut down, and stay off until you start it. ` +
-      "A guest other than Windows is switched off if it takes longer than its stop timeout.",
-  "vm remove": ([name], options) => [`The cluster would forget ${name}.`,
-    options["with-disks"] ? "The disks in its directories are deleted for good." : "Its disks stay."],
+      "A non-Windows guest is powered off if it takes longer than its stop timeout.",
+  "vm remove": ([name], options) => [`${name} would be removed from the cluster.`,
+    options["with-disks"] ? "The disks in its directories are permanently deleted." : "Its disks are kept."],
   "vm set": gets,
-  "vm rename": ([name, next]) => `${name} would be called ${next}. Its disks keep their paths.`,
-  "vm reboot": ([name]) => `The guest of ${placed(name)} would be asked to reboot. It may ignore that.`,
-  "vm reset": ([name]) => `${placed(name)} would restart at once, without a shutdown. What it has not yet written to its disks is lost.`,
-  "vm pause": ([name]) => `${placed(name)} would stand still, and answer nobody, until you resume it. It keeps its memory.`,
-  "vm resume": ([name]) => `${placed(name)} would go on from where it was paused.`,
+  "vm rename": ([name, next]) => `${name} would be renamed to ${next}. Its disks keep their paths.`,
+  "vm reboot": ([name]) => `The guest of ${placed(name)} would be asked to reboot. It may ignore the request.`,
+  "vm reset": ([name]) => `${placed(name)} would restart at once, without a shutdown. Unsaved data would be lost.`,
+  "vm pause": ([name]) => `${placed(name)} would be paused and would not respond until you resume it. It stays in memory.`,
+  "vm resume": ([name]) => `${placed(name)} would resume from where it was paused.`,
   "vm cancel": cancel,
   "vm accept": accept,
   "vm import": importVm,
   "vm disk add": addDisk,
-  "vm cd eject": ([name]) => `A CD drive of ${name} would be empty. The file stays.`,
-  "vm discard-edit": ([name]) => `${name} would keep the hardware that it runs with, also at its next start. No file is deleted.`,
+  "vm cd eject": ([name]) => `The CD would be ejected from ${name}. The image file is kept.`,
+  "vm discard-edit": ([name]) => `The pending edit would be discarded, and ${name} would keep its current hardware. No file is deleted.`,
   "vm backup now": ([name], { full }) => `${name} would get a new ${full ? "full " : ""}backup.`,
-  "vm backup cancel": ([name]) => `The backup of ${name} that is under way would end. Earlier ones stay.`,
+  "vm backup cancel": ([name]) => `The running backup of ${name} would be cancelled. Earlier backups are kept.`,
   "vm backup mount": args => `The files in a backup of ${args[0]} would appear read-only in ${args.at(-1)} on ${model.status.node.name}.`,
   "vm backup unmount": ([directory]) => `${directory} on ${model.status.node.name} would no longer show the files of a backup.`,
-  "operation cancel": ([id]) => `Operation ${id} would end, unless it is too late, and ` + (numbered("operations", id)?.job
+  "operation cancel": ([id]) => `Operation ${id} would be cancelled, unless it is too late, and ` + (numbered("operations", id)?.job
     ? "its command would stop as it does after Ctrl-C." : `${numbered("operations", id)?.subject ?? "its VM"} would stay where it is.`),
   "node add": ([name], { address, replace }) => [`The cluster would expect ${name} at ${address}.`,
-    replace && `It takes the place of ${replace}.`, "You copy the keys, and start Corosync and clusterd there."],
-  "node resume": ([name], { failback }) => [`${name} would take VMs again.`, failback && "Its VMs move back.", fenceWarning(name)],
+    replace && `It replaces ${replace}.`, "You must then copy the keys and start Corosync and clusterd there."],
+  "node resume": ([name], { failback }) => [`${name} would accept VMs again.`, failback && "Its VMs move back.", fenceWarning(name)],
   "node set": gets,
   "node remove": ([name]) => `${name} would no longer belong to the cluster.`,
-  "volume add": (_, options) => [options["format-anyway"] && "All that is on this LUN would be destroyed."],
+  "volume add": (_, options) => [options["format-anyway"] && "All data on this LUN would be destroyed."],
   "volume set": gets,
-  "volume grow": ([name]) => `${name} would become as large as its LUN, while its VMs run. It cannot shrink again.`,
-  "volume move": ([name, node]) => `${node} would become the owner of ${name}. Its VMs notice nothing.`,
+  "volume grow": ([name]) => `${name} would grow to the size of its LUN while its VMs run. It cannot shrink again.`,
+  "volume move": ([name, node]) => `${node} would become the owner of ${name}. Its VMs are not affected.`,
   "volume offline": ([name]) => unmounted(name),
-  "volume maintenance": ([name]) => [unmounted(name), "Its owner keeps the device, for you to check the file system."],
+  "volume maintenance": ([name]) => [unmounted(name), "Its owner keeps the device so that you can check the file system."],
   "volume online": ([name], options) => [`${name} would be mounted on all nodes.`,
-    options["take-over"] && "The cluster that existed before this forced one would lose it."],
-  "volume remove": ([name]) => `The cluster would forget ${name}, and no longer protect what is on it. Its content stays.`,
+    options["take-over"] && "This forced cluster would take it over from the original cluster."],
+  "volume remove": ([name]) => `${name} would be removed from the cluster. Its data is kept, but is no longer protected.`,
   "fence add": ([name, agent], options) =>
-    [`The cluster would use ${name} (${agent}) to cut the power of ${options.node ?? "its node"} when that is lost.`, tested(options)],
-  "fence set": ([name], options) => [`${name} would get the values above, and keep its others.`, tested(options)],
+    [`The cluster would use ${name} (${agent}) to power off ${options.node ?? "its node"} if that node is lost.`, tested(options)],
+  "fence set": ([name], options) => [`${name} would get the values above. Its other values are kept.`, tested(options)],
   "fence test": ([name, node]) =>
-    `${name} would be asked whether ${node ?? switchedBy(name)?.[0] ?? "its first node"} has power. That switches nothing.`,
+    `${name} would be asked whether ${node ?? switchedBy(name)?.[0] ?? "its first node"} has power. Nothing is powered off.`,
   "fence remove": removeFence,
   "disarm": (_, options) => `For ${options.for}, no lost node would be fenced, and its VMs would not start elsewhere.`,
   "arm": arm,
-  "incident approve": ([id]) => `${lostNode(id)} would be powered off despite the safety limit, with all that may still run on it. ` +
+  "incident approve": ([id]) => `${lostNode(id)} would be powered off despite the safety limit, along with anything still running on it. ` +
     "Its VMs then start elsewhere.",
-  "incident deny": ([id]) => `${lostNode(id)} would not be powered off. Its VMs wait until it is back, or off.`,
+  "incident deny": ([id]) => `${lostNode(id)} would not be powered off. Its VMs wait until it returns or is confirmed off.`,
   "peer remove": ([name]) => `The cluster would no longer send to ${name}, nor accept anything from it.`,
-  "replica add": ([name], { to, every }) => `${name} would be sent to ${to}, then its changes${every ? ` every ${every}` : ""}.`,
+  "replica add": ([name], { to, every }) => `${name} would be copied to ${to}, followed by its changes${every ? ` every ${every}` : ""}.`,
   "replica sync": ([name], options) => `The latest changes of ${name} would be sent to ${peerOf(options)} now.`,
-  "replica pause": ([name], options) => `Nothing of ${name} would be sent to ${peerOf(options)} until you resume that.`,
-  "replica resume": ([name], options) => `${name} would be sent to ${peerOf(options)} again, with all that has changed meanwhile.`,
-  "replica remove": ([name], options) => [`At the site of ${name}, this ends the sending; at the other, it deletes the standby disks.`,
-    "The points that have arrived stay.", twice(options)],
+  "replica pause": ([name], options) => `Replication of ${name} to ${peerOf(options)} would be paused until you resume it.`,
+  "replica resume": ([name], options) => `Replication of ${name} to ${peerOf(options)} would resume and catch up on all changes.`,
+  "replica remove": ([name], options) => [`At the source site, this stops replicating ${name}; at the other, it deletes the standby disks.`,
+    "Restore points that were already received are kept.", twice(options)],
   "replica failover": (_, options) => [twice(options)],
   "replica stay": ([name], options) => [`${name} could start here again, with the disks that it has here.`, twice(options)],
-  "replica protect": ([name]) => `This site's ${name} would be the right one. The other site gives its own up once that is off.`,
+  "replica protect": ([name]) =>
+    `This site's copy of ${name} would become the authoritative one. The other site gives up its copy once that is stopped.`,
   "validate": validate,
-  "validate guests stop": () => "The soak would end, and its test guests and their disks would be removed. No other VM is touched.",
+  "validate guests stop": () => "The soak test would end, and its test guests and their disks would be removed. No other VM is touched.",
   "cluster backup": ([file]) => `The cluster's records would be written to ${file} on ${model.status.node.name}, without disks or keys.`,
-  "cluster backup disable": () => "The cluster's records and keys would not be backed up, and nothing would warn of that.",
+  "cluster backup disable": () => "The cluster's records and keys would not be backed up, and you would get no warning about it.",
   "cluster backup unpack": ([from, to]) => to ? `The records and keys in ${from} would be written to ${to} on ${model.status.node.name}.`
     : `The passphrase would be tried on ${from}. Nothing is written.`,
   "cluster stop": (_, { guests, deadline }) => [`${count(model.vms.filter(vm => vm.runs && !vm.unmanaged).length, "running VM")} would be`,
-    `${{ save: "saved", shutdown: "shut down" }[guests] ?? "stopped"}. You can then switch off the nodes, and none is fenced.`,
-    deadline && `What still runs after ${deadline} is powered off.`],
-  "cluster start": () => `The VMs that were stopped with ${model.status.cluster.name} would start again; saved ones with their memory.`,
+    `${{ save: "saved", shutdown: "shut down" }[guests] ?? "stopped"}. You can then power off the nodes; none will be fenced.`,
+    deadline && `Any VM still running after ${deadline} is powered off.`],
+  "cluster start": () => `The VMs that were stopped with ${model.status.cluster.name} would start again; saved VMs would resume.`,
   "cluster upgrade": upgrade,
   "cluster ring": () => `clusterd would write corosync.conf on ${names(model.nodes)} from now on. The old file is kept.`,
-  "maintain pause": () => "A node whose turn it is would finish it, and no further one would begin.",
-  "maintain resume": (_, { skip, now }) => skip ? "The node that has failed would stay as it is, and the next one would begin."
-    : `The patching would go on${now ? " at once" : ""}. A step that has failed is repeated.`,
-  "maintain cancel": () => "No further step would begin. A command that runs is not ended, and a drained node stays so.",
+  "maintain pause": () => "Nodes that are being patched would finish, but no further node would start.",
+  "maintain resume": (_, { skip, now }) => skip ? "The failed node would be left as it is, and the next node would start."
+    : `Patching would continue${now ? " at once" : ""}. A failed step is retried.`,
+  "maintain cancel": () => "No further step would start. A running command is not interrupted, and a drained node stays drained.",
   "notify add": ([name, kind]) => `The cluster would use the channel ${name} (${kind}) from now on.`,
   "notify set": gets,
   "notify remove": ([name]) => `${name} would get no more messages.`,
-  "notify test": ([name]) => `${name} would get a test message from each node that takes part.`,
-  "key add": ([name], { role, from }) => `Whoever has the key ${name} could use the cluster by HTTPS${role ? ` as ${role}` : ""}, ` +
+  "notify test": ([name]) => `${name} would get a test message from each participating node.`,
+  "key add": ([name], { role, from }) => `Whoever has the key ${name} could use the cluster over HTTPS${role ? ` as ${role}` : ""}, ` +
     `from ${from ?? "any address"}. Its secret is shown only once.`,
   "key remove": ([name]) => `Programs with the key ${name} would be locked out at once, on all nodes.`,
   "settings set": set,

@@ -37,7 +37,7 @@ export const lines = text => (text ?? "").split("\n").map(line => line.trim()).f
 export function designOf({ name, value, help, kind, words, repeats }) {
   const base = { title: label(name), help };
   if (value === null) return { ...base, type: "checkbox" };
-  if (repeats) return { ...base, help: `${help ? `${help}; ` : ""}one on each line`, example: value, rows: 2 };
+  if (repeats) return { ...base, help: `${help ? `${help}; ` : ""}one per line`, example: value, rows: 2 };
   const choices = words?.length ? words : /^[a-z0-9-]+(\|[a-z0-9-]+)+$/.test(value) && value.split("|");
   if (choices) return { ...base, choices: [["", "–"], ...choices] };
   return { ...base, example: value, offers: { vm: model.vms, node: model.nodes, volume: model.volumes }[kind]?.map(item => item.name) };

@@ -5,7 +5,7 @@ import { fenceWarning } from "../lib/model.js";
 import { badge, button, facts, notice, table } from "../lib/parts.js";
 import { bytes, duration, label, mib, when } from "../lib/words.js";
 
-const WAYS = { live: "while it runs", quick: "paused meanwhile", stop: "shut down, then started", start: "started anew" };
+const WAYS = { live: "live migration", quick: "paused during the move", stop: "shut down, then started", start: "restarted" };
 const NOTE_MS = 8000;
 // A larger number of milliseconds is a date.
 const LONGEST_MS = 1e12;
@@ -24,7 +24,7 @@ export const moves = plan => table(plan.moves, {
   From: move => move.from,
   To: move => [move.to, fenceWarning(move.to) && [" ", badge("cannot be fenced", "warn")]],
   How: move => WAYS[move.how ?? move.kind] ?? move.kind,
-  ...plan.about_ms ? { Takes: move => move.about_ms > 0 && `about ${duration(move.about_ms)}` } : {},
+  ...plan.about_ms ? { Duration: move => move.about_ms > 0 && `about ${duration(move.about_ms)}` } : {},
 }, "No VM would move.");
 
 /** Any JSON, for the commands that have no view of their own. */
@@ -45,7 +45,7 @@ export function outcome(ran, tone, withDocument = false) {
   const text = sentences(ran);
   const { result } = ran;
   return [text && notice(ran.exit ? "bad" : tone, text),
-    result?.moves ? [moves(result), result.unplaced?.map(({ vm, why }) => notice("warn", `${vm} has no place: ${why}`))]
+    result?.moves ? [moves(result), result.unplaced?.map(({ vm, why }) => notice("warn", `${vm} cannot be placed: ${why}`))]
       : (withDocument || !text) && !result?.error && anyValue(result)];
 }
 

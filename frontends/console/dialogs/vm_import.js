@@ -7,17 +7,17 @@ const HARDWARE = ["--memory", "--vcpus", "--firmware", "--bus"];
 
 function ways() {
   const place = `on ${model.status.node.name} or on a volume`;
-  const guest = { title: "Guest", help: "its name there", rows: 0, needed: true };
+  const guest = { title: "Guest", help: "its name on the source host", rows: 0, needed: true };
   return {
-    "From disk images, or an export of VMware, VirtualBox, oVirt or Proxmox VE": {
-      inputs: { "FILE": { title: "Files", help: `whole paths ${place}, one on each line: OVA, OVF, .vmx, 100.conf, VHDX, VMDK, qcow2, …`,
+    "From disk images, or a VMware, VirtualBox, oVirt or Proxmox VE export": {
+      inputs: { "FILE": { title: "Files", help: `full paths ${place}, one per line: OVA, OVF, .vmx, 100.conf, VHDX, VMDK, qcow2, …`,
         needed: true }, "--name": {}, "--volume": {}, "--network": {}, "--os": {}, "--stopped": {} },
       more: [...HARDWARE, "--format", "--cloud-init", "--set"],
     },
-    "From a definition of libvirt": {
-      inputs: { "FILE": { help: `the whole path of the XML ${place}`, rows: 0, needed: true }, "--name": {}, "--copy-disks": {},
+    "From a libvirt definition": {
+      inputs: { "FILE": { help: `the full path of the XML file ${place}`, rows: 0, needed: true }, "--name": {}, "--copy-disks": {},
         "--network": {}, "--stopped": {},
-        "--yes": { title: "Copy any file", help: "also devices, and files that may not be the guest's own" } },
+        "--yes": { title: "Copy any file", help: "including devices, and files that may not belong to the guest" } },
       more: ["--os", "--format", "--cloud-init", "--set", "--trust"],
     },
     "From libvirt on a node of this cluster": {
@@ -26,8 +26,8 @@ function ways() {
     },
     "From another host, while the guest runs": {
       inputs: {
-        "--warm": { title: "Host", help: "of libvirt, Proxmox VE or ESXi", example: "qemu+ssh://root@old/system", needed: true },
-        "FILE": guest, "--volume": {}, "--network": {}, "--finish": { help: "copy the rest after its shutdown, and add the VM" } },
+        "--warm": { title: "Host", help: "libvirt, Proxmox VE or ESXi", example: "qemu+ssh://root@old/system", needed: true },
+        "FILE": guest, "--volume": {}, "--network": {}, "--finish": { help: "after the guest's shutdown, copy the rest and add the VM" } },
       more: ["--name", "--os", ...HARDWARE, "--set", "--stopped", "--compare", "--abandon"],
     },
   };

@@ -14,7 +14,7 @@ function form(vms, values) {
     h("input", { type: "radio", name: "to", disabled, checked: values.to === name, oninput: () => { values.to = name; } }),
     h("strong", title), about);
   return [h("div", { role: "radiogroup", "aria-label": "Destination" },
-    choice("", "Best node", h("span.hint", "The cluster chooses, by room, load and rules.")),
+    choice("", "Best node", h("span.hint", "The cluster chooses based on capacity, load and rules.")),
     model.nodes.filter(node => !node.witness && vms.some(vm => vm.owner_name !== node.name)).map(node => {
       const refusal = reach?.find(other => other.name === node.name && !other.ok)?.why;
       const why = refusal || fenceWarning(node.name);
@@ -25,8 +25,8 @@ function form(vms, values) {
         Boolean(refusal) && !values.quick && !values["with-disks"]);
     })),
   folded("More options",
-    field(values, "quick", { type: "checkbox", title: "Pause it during the move", help: "works however busy the guest is" }),
-    field(values, "with-disks", { type: "checkbox", title: "Take its local disks along" }))];
+    field(values, "quick", { type: "checkbox", title: "Pause it during the move", help: "works even for a busy guest" }),
+    field(values, "with-disks", { type: "checkbox", title: "Copy its local disks too" }))];
 }
 
 /** @param {BriefVm[]} vms */

@@ -29,12 +29,12 @@ function form(values, nics) {
     field(values, "cdrom", { title: "Install from", help: "the ISO files on your volumes",
       choices: [["", "Nothing"], ...media.map(file => [file.path, `${file.path.split("/").at(-1)} (${file.volume})`])] }),
     field(values, "nic", { title: "Network", choices: [...nics, ["", "None"]],
-      help: nics.length ? "" : "no bridge was found: make one on each node, such as br0" }),
+      help: nics.length ? "" : "no bridge was found: create one on each node, such as br0" }),
     field(values, "firmware", { choices: [["", "UEFI, if all nodes have it"], ["uefi", "UEFI"], ["bios", "BIOS"]] }),
     field(values, "start", { title: "Start it now", type: "checkbox" })),
   folded("More options",
     field(values, "vlan", { example: "none" }),
-    field(values, "set", { title: "Settings", example: "priority=high", help: "one on each line", rows: 2 }))];
+    field(values, "set", { title: "Settings", example: "priority=high", help: "one per line", rows: 2 }))];
 }
 
 function task({ name, os, memory, cpus, size, volume, cdrom, nic, vlan, firmware, set, start }) {

@@ -14,7 +14,8 @@ const GROUPS = {
     "cold_start_on_lost_save"],
   "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "postcopy_if_needed", "cpu"],
 };
-const TITLES = { vcpus: "Virtual CPUs", boot: "Boot order", ha: "Failover", backup: "Schedule", backup_to: "Store", backup_keep: "Keep" };
+const TITLES = { vcpus: "Virtual CPUs", boot: "Boot order", ha: "Failover",
+  backup: "Schedule", backup_to: "Backup store", backup_keep: "Keep" };
 // An emptied field means this.
 const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started" };
 
@@ -65,7 +66,7 @@ export function openSettings(names, vm, only) {
       const turnOf = change => /^(memory|vcpus)=/.test(change) ? 2 : change.startsWith("boot=") ? 1 : 0;
       const tasks = [0, 1, 2].map(turn => changes.filter(change => turnOf(change) === turn)).filter(part => part.length)
         .map(part => commandTask("vm set", [], [names.join(","), ...part]));
-      return tasks.length ? tasks.reduce(inTurn) : "Nothing is changed yet.";
+      return tasks.length ? tasks.reduce(inTurn) : "No changes yet.";
     },
   });
 }
@@ -74,10 +75,10 @@ export function openSettings(names, vm, only) {
 export function openDefinition({ name, xml, digest }) {
   openDialog({
     title: `Definition of ${name}`, verb: "Save", values: { xml },
-    form: values => field(values, "xml", { title: "libvirt's XML", rows: 20 }),
+    form: values => field(values, "xml", { title: "libvirt XML", rows: 20 }),
     task(values) {
       const send = async plan => ({ exit: 0, said: "", result: await relay.ask({ do: "vm-edit", name, digest, xml: values.xml, plan }) });
-      return values.xml === xml ? "Nothing is changed yet." : { plan: () => send(true), go: () => send(false) };
+      return values.xml === xml ? "No changes yet." : { plan: () => send(true), go: () => send(false) };
     },
   });
 }

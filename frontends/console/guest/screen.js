@@ -47,7 +47,7 @@ function show(element, name) {
       rfb = null;
       if (isOver) return;
       const nextMs = screen.rfb ? RETRY_MS : Math.min(2 * delayMs, LONGEST_RETRY_MS);
-      tell(null, screen.rfb ? "" : socket.problem || "The screen has closed the connection.");
+      tell(null, screen.rfb ? "" : socket.problem || "The connection to the screen was closed.");
       setTimeout(() => connect(Rfb, nextMs), nextMs);
     });
   };
@@ -62,7 +62,7 @@ function show(element, name) {
 
 function picture(name, stamp) {
   const { data, error } = detail({ do: "picture", name }, stamp);
-  if (error) return h("details", h("summary", "There is no picture of its screen."), hint(error));
+  if (error) return h("details", h("summary", "No screenshot is available."), hint(error));
   return data ? h("img.picture", { src: `data:image/png;base64,${data.base64}`, alt: `Screen of ${name}` }) : hint("Loading…");
 }
 
@@ -71,7 +71,7 @@ function picture(name, stamp) {
  * @param {BriefVm} vm
  */
 export function whyClosed(vm) {
-  if (!hasRole("operator")) return notice("idle", "This needs the role operator.");
+  if (!hasRole("operator")) return notice("idle", "This requires the operator role.");
   return !vm.runs && !["paused", "stopping"].includes(vm.state) && notice("idle", `${vm.name} is ${vm.state}.`);
 }
 
@@ -95,7 +95,7 @@ export function screenView(vm) {
       return show(element, vm.name);
     } }),
     !problem && textForm(rfb),
-    rfb && hint("Shift+Esc takes the keyboard back from the guest."));
+    rfb && hint("Shift+Esc releases the keyboard from the guest."));
 }
 
 /** The guest gets Tab, too, so another key must lead out. */

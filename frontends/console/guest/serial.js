@@ -39,7 +39,7 @@ function type(event, text) {
 
 /** @param {BriefVm} vm */
 export const serialView = vm => whyClosed(vm) || card("Serial console",
-  button("Take over", () => connect(vm.name, "--force"), { title: "Connect again, and end the session of another user" }),
+  button("Take over", () => connect(vm.name, "--force"), { title: "Reconnect, and end any other user's session" }),
   problem && notice("warn", problem),
   h("div.terminal", {
     tabindex: 0, role: "application", "aria-label": `Serial console of ${vm.name}`,
@@ -51,4 +51,4 @@ export const serialView = vm => whyClosed(vm) || card("Serial console",
       return disconnect;
     },
   }, h("pre", terminal.history.join(""), terminal.runs().map(({ text, inverse }) => h("span", { class: inverse && "inverse" }, text)))),
-  hint("Press Enter for a prompt. Ctrl+Shift+V pastes. Shift+Esc takes the keyboard back from the guest."));
+  hint("Press Enter for a prompt. Ctrl+Shift+V pastes. Shift+Esc releases the keyboard from the guest."));

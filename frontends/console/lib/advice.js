@@ -41,3 +41,6 @@ export function advice() {
   const { moves = [], broken = [] } = kept.plan ?? {};
   return { moves: moves.filter(move => places.get(move.vm) === move.from && open.has(move.to)), broken };
 }
+
+/** The violated rule that involves a VM. Only the two names count, because a VM may be called "node" or "rule". */
+export const brokenRuleOf = (name, broken) => broken.find(text => text.match(/: (\S+) and (\S+) are /)?.slice(1).includes(name));

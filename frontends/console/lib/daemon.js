@@ -43,7 +43,7 @@ class Relay {
       for (const line of lines) this.#receive(JSON.parse(line));
     }, problem => {
       this.#process = null;
-      for (const id of this.#waiting.keys()) this.#receive({ id, last: true, error: { text: problem || "the connection has ended" } });
+      for (const id of this.#waiting.keys()) this.#receive({ id, last: true, error: { text: problem || "the connection was closed" } });
     });
   }
 
@@ -61,7 +61,7 @@ class Relay {
       const line = new TextEncoder().encode(JSON.stringify({ ...request, id: ++this.#lastId }) + "\n");
       // The relay refuses a longer one without reading its id, so that answer would never be found.
       if (line.length > REQUEST_KIB * 1024)
-        throw new Error(`A request has at most ${REQUEST_KIB} KiB: select fewer VMs, or enter less text.`);
+        throw new Error(`A request is limited to ${REQUEST_KIB} KiB: select fewer VMs, or enter less text.`);
       this.#process ??= this.#start();
       this.#waiting.set(this.#lastId, { onData, resolve, reject });
       this.#process.send(line);

@@ -12,6 +12,6 @@ export function densityOf(node, vms) {
   const vcpus = sum(running, vm => vm.vcpus);
   return {
     vms: running.length, vcpus, text: `${count(running.length, "running VM")}, ${count(vcpus, "vCPU")}`,
-    ratio: vcpus && node.cpus ? `${Number((vcpus / node.cpus).toPrecision(2))} per processor` : "",
+    ratio: vcpus && node.cpus ? `${Number((vcpus / node.cpus).toPrecision(2))} per CPU` : "",
   };
 }

@@ -9,8 +9,8 @@ const LEAST_STEPS = 12;
 const share = value => `${Math.round(value / 10)} %`;
 const rate = value => `${bytes(value * 1024)}/s`;
 const SERIES = [
-  { field: "cpu", title: "Processor", format: share, floor: 1000 },
-  { field: "wait", title: "Waiting for a processor", format: share, floor: 100 },
+  { field: "cpu", title: "CPU", format: share, floor: 1000 },
+  { field: "wait", title: "Waiting for a CPU", format: share, floor: 100 },
   { field: "disk_kib_s", title: "Disks", format: rate, floor: 1024 },
   { field: "network_kib_s", title: "Network", format: rate, floor: 128 },
 ];

@@ -44,7 +44,7 @@ let silence = 0;
 function expectLook() {
   clearTimeout(silence);
   silence = setTimeout(() => {
-    model.lost ||= "clusterd on this node has stopped answering.";
+    model.lost ||= "clusterd on this node has stopped responding.";
     redraw();
   }, SILENCE_MS);
 }

@@ -12,25 +12,25 @@ import { addVolumeButton, volumeMeter } from "./volumes.js";
 const OLDEST = 50;
 const stores = () => model.volumes.filter(volume => volume.for_backups);
 const backUp = (name, look = "") =>
-  action("Back up now", "vm backup now", [name], { look, unless: !stores().length && "Add a store first." });
+  action("Back up now", "vm backup now", [name], { look, unless: !stores().length && "Add a backup store first." });
 const PERIODS = { h: "hourly", d: "daily", w: "weekly", m: "monthly", y: "yearly" };
 const kept = text => text?.replace(/[hdwmy]\b/g, unit => ` ${PERIODS[unit]}`).replaceAll(",", ", ");
 
 const RESTORE_WAYS = {
   "As a new VM": { inputs: { "--as": { title: "New name", needed: true }, "--volume": {} } },
-  "In place of its present disks": { fixed: ["--in-place"],
-    inputs: { "--disk": { help: "only this one; empty: all", example: "vda" }, "--volume": {} } },
+  "In place of its current disks": { fixed: ["--in-place"],
+    inputs: { "--disk": { help: "leave empty to restore all disks", example: "vda" }, "--volume": {} } },
   "One disk to a file": { inputs: { "--disk": { help: "", example: "vda", needed: true }, "--to": { title: "File", needed: true } } },
 };
 
 function points({ name, backup }) {
   const { role } = model.commands.get("vm backup list");
-  if (!stores().length) return notice("idle", "There is no store for backups yet.", addVolumeButton("Add store", "backups"));
-  if (!hasRole(role)) return hint(`The list of backups needs the role ${role}.`);
+  if (!stores().length) return notice("idle", "There is no backup store yet.", addVolumeButton("Add store", "backups"));
+  if (!hasRole(role)) return hint(`Listing backups requires the ${role} role.`);
   // This reads the store, so it is repeated only after a backup.
   return loaded(detail({ do: "run", args: ["vm", "backup", "list", "--", name] }, backup?.last?.at_ms ?? 0), ran =>
     table(Array.isArray(ran.result) ? [...ran.result].sort((a, b) => b.at_ms - a.at_ms) : [], {
-      Made: point => when(point.at_ms),
+      Created: point => when(point.at_ms),
       Kind: point => [point.kind, point.partial && [" ", badge("lacks a disk", "warn")]],
       Stored: point => bytes(point.stored_bytes),
       Verified: ({ verified }) => verified?.at_ms
@@ -65,7 +65,7 @@ export function vmBackups(vm) {
     guarded("Schedule", "vm set", () => openSettings([name], vm, BACKUP_KEYS))],
   backup?.problem && notice("warn", backup.problem),
   backup?.job && meter(`Backup: ${backup.job.state}`, backup.job.done, backup.job.total),
-  facts({ Schedule: backup?.schedule || "only when asked", Store: backup?.store, Keep: kept(backup?.keep) }), points(vm)), replicas(vm)];
+  facts({ Schedule: backup?.schedule || "on demand only", Store: backup?.store, Keep: kept(backup?.keep) }), points(vm)), replicas(vm)];
 }
 
 const peers = () => card("Other sites and vaults",
@@ -74,16 +74,16 @@ const peers = () => card("Other sites and vaults",
   loaded(detail({ do: "peers" }), all => table(all, {
     Name: peer => [peer.name, peer.vault && h("span.tag", "vault")],
     Addresses: peer => peer.addresses.join(", "),
-    State: peer => peer.reached ? badge("answers", "good") : [badge("silent", "warn"), hint(peer.problem)],
+    State: peer => peer.reached ? badge("reachable", "good") : [badge("unreachable", "warn"), hint(peer.problem)],
     Actions: peer => action("Remove", "peer remove", [peer.name]),
-  }, "None. A peer keeps copies that outlast the loss of this site.")));
+  }, "None. A peer keeps copies that survive the loss of this site.")));
 
 export function backupsView() {
   const { cluster_backup: own, overdue_backups: overdue } = model.status;
   return [
     heading("Backups", null, action("Restore a VM", "vm backup restore")),
     h("div.grid",
-      card("Stores", addVolumeButton("Add store", "backups"),
+      card("Backup stores", addVolumeButton("Add store", "backups"),
         stores().length ? stores().map(store => volumeMeter(store, store.name)) : hint("None yet. A store is a volume for backups only.")),
       card("The cluster's records and keys", [
         own.enabled ? action("Back up now", "cluster backup now") : action("Enable", "cluster backup enable"),

@@ -28,7 +28,7 @@ const vmTone = vm => isExposed(vm) ? "warn" : toneOf(vm.state);
 function tile(vm, nodeName, isNamed) {
   const arrives = vm.to_name === nodeName;
   const way = vm.to_name && (arrives ? ` ← ${vm.from_name}` : ` → ${vm.to_name}`);
-  const about = [vmState(vm), mib(vm.memory_mib), vm.cpu_percent >= 0 && `processor ${vm.cpu_percent} %`,
+  const about = [vmState(vm), mib(vm.memory_mib), vm.cpu_percent >= 0 && `CPU ${vm.cpu_percent} %`,
     vm.protection === "no" && "not protected", vm.detail].filter(Boolean).join(", ");
   return h("a.tile.mark", {
     key: vm.id, id: !arrives && `tile-${vm.id}`, href: path("vms", vm.name), class: vmTone(vm), vars: { weight: vm.memory_mib },
@@ -90,8 +90,8 @@ function figures() {
     figure("VMs running", vms.filter(vm => vm.runs).length, vms.filter(vm => !vm.is_template).length,
       `with ${count(sum(vms, vm => vm.runs ? vm.vcpus : 0), "vCPU")}${isLarge() ? "" : "; drag a VM to a node to move it"}`),
     figure("Protected", vms.filter(vm => vm.protection === "yes").length, vms.filter(vm => vm.protection !== "exempt").length,
-      `start elsewhere if their node fails${exposed ? `; ${exposed} not if it loses power with its BMC` : ""}`),
-    h("div.card.figure", h("span.hint", "Memory given to VMs"),
+      `restart elsewhere if their node fails${exposed ? `; ${exposed} would not if the node and its BMC both lose power` : ""}`),
+    h("div.card.figure", h("span.hint", "Memory assigned to VMs"),
       h("div", h("strong", mib(used)), " ", h("span.whole", `of ${mib(memory)}`)),
       meter("In use", used, memory)));
 }
@@ -100,12 +100,12 @@ function nextSteps() {
   const steps = [
     [model.nodes.length > 1 && model.nodes.some(node => node.ready && !node.witness && !node.fenceable), path("nodes"),
       model.nodes.some(node => node.unprovable) ? "Check the fence devices" : "Add fence devices",
-      "VMs fail over only when their node is proven off."],
-    [!model.volumes.some(volume => !volume.for_backups), path("volumes"), "Add a volume", "All nodes must reach the disks of a VM."],
+      "VMs fail over only when their node is confirmed off."],
+    [!model.volumes.some(volume => !volume.for_backups), path("volumes"), "Add a volume", "Every node needs access to the VM disks."],
     [!model.vms.length, path("vms"), "Create or import a VM", "The cluster chooses its node."],
-    [!model.volumes.some(volume => volume.for_backups), path("backups"), "Set up backups", "There is no store for them yet."],
+    [!model.volumes.some(volume => volume.for_backups), path("backups"), "Set up backups", "There is no backup store yet."],
     [detail({ do: "channels" }, every(60)).data?.length === 0, path("settings", "notifications"),
-      "Get told of trouble", "By mail or webhook."],
+      "Set up notifications", "By mail or webhook."],
   ].filter(([isOpen]) => isOpen);
   return steps.length > 0 && card("Next steps", null, steps.map(([, href, title, why]) => h("div", h("a", { href }, title), hint(why))));
 }
@@ -132,8 +132,8 @@ export function clusterView() {
 
 export function noClusterView() {
   if (!model.status && !model.lost) return h("h1.loading", "Connecting…");
-  return [heading("No cluster to show"), card("On a new server, type as root", null,
-    hint("To begin a cluster:"), h("pre", "clusterctl create NAME"),
-    hint("To join one, run this on one of its nodes, and type here what it prints:"), h("pre", "clusterctl token"),
-    hint("If this server is a node already:"), h("pre", "systemctl status clusterd"))];
+  return [heading("No cluster to show"), card("On a new server, run as root", null,
+    hint("To create a cluster:"), h("pre", "clusterctl create NAME"),
+    hint("To join one, run this on one of its nodes, then run the command it prints on this server:"), h("pre", "clusterctl token"),
+    hint("If this server is already a node:"), h("pre", "systemctl status clusterd"))];
 }

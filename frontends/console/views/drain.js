@@ -28,9 +28,9 @@ function forecast(ran) {
   const plan = ran.result;
   if (!plan?.moves) return notice("bad", sentences(ran));
   const fate = choices.shutdown ? "is shut down" : "stays";
-  return [moves(plan), plan.about_ms > 0 && hint(`${plan.partly ? "More than" : "About"} ${duration(plan.about_ms)} in all.`),
-    plan.unplaced.map(({ vm, why }) => notice("warn", `${vm} cannot leave, and ${fate}: ${why}`)),
-    plan.left.map(vm => notice("warn", `${vm} ${fate}: it is set drain=leave`)),
+  return [moves(plan), plan.about_ms > 0 && hint(`${plan.partly ? "More than" : "About"} ${duration(plan.about_ms)} in total.`),
+    plan.unplaced.map(({ vm, why }) => notice("warn", `${vm} cannot be moved and ${fate}: ${why}`)),
+    plan.left.map(vm => notice("warn", `${vm} ${fate}: it has the setting drain=leave`)),
     ran.said && notice("warn", ran.said.trim())];
 }
 
@@ -41,12 +41,12 @@ function planStep({ name, vms }) {
   // Planning is costly, so only a change of this node's VMs or of the nodes' states repeats it.
   const answer = hasRole(model.commands.get("node drain").plan_role)
     ? detail({ do: "run", args: ["node", "drain", "--plan", ...shutdown, "--", name] }, `${vms} ${model.nodes.map(one => one.state_text)}`)
-    : { error: "Your role may not ask for this plan." };
+    : { error: "Your role is not allowed to view this plan." };
   return card("What would happen", null, loaded(answer, forecast),
     h("div", { oninput: redraw, mount: () => () => Object.assign(choices, DEFAULTS) }, fields(
       field(choices, "deadline", { help: "guests may be paused for longer to meet it",
         choices: [["", "None"], ["10m", "10 minutes"], ["30m", "30 minutes"], ["2h", "2 hours"]] }),
-      field(choices, "shutdown", { type: "checkbox", title: "I will switch the node off", help: "VMs that cannot move are shut down" }))),
+      field(choices, "shutdown", { type: "checkbox", title: "I will power the node off", help: "VMs that cannot move are shut down" }))),
     row(guarded(`Drain ${name}`, "node drain", () => begin(name, options),
       { look: "primary", unless: !answer.data?.result?.moves && "There is no plan yet." })));
 }
@@ -55,10 +55,10 @@ const resume = (text, name, look = "") =>
   action(text, "node resume", [name], { look, values: { "--failback": true }, inputs: { "--failback": { title: "Bring its VMs back" } } });
 
 /** @param {BriefNode} node */
-const movingStep = ({ name, drain }) => card(drain ? "Under way" : "Not empty", resume("End the drain", name),
+const movingStep = ({ name, drain }) => card(drain ? "In progress" : "Not empty", resume("End the drain", name),
   drain ? meter("Moved", drain.vms - drain.left, drain.vms,
     `${drain.left} of ${count(drain.vms, "VM")} left${drain.about_ms ? `, about ${duration(drain.about_ms)}` : ""}`)
-    : notice("warn", `These VMs are still on ${name}. Move them or shut them down before you switch it off.`,
+    : notice("warn", `These VMs are still on ${name}. Move them or shut them down before you power it off.`,
       action("Try again", "node drain", [name], { leaves: true })),
   table(vmsOn(name), VM_COLUMNS));
 
@@ -66,19 +66,19 @@ const movingStep = ({ name, drain }) => card(drain ? "Under way" : "Not empty", 
 function emptyStep({ name, state }, isBack) {
   const { present, needed } = model.status.quorum;
   const say = () => {
-    if (!isCurrent()) return notice("warn", `The present state of ${name} is not known.`);
-    if (state !== "up") return notice("busy", `${name} is away. Resume it when it is up again.`);
-    if (isBack) return notice("good", `${name} is up again. Resume it, and it takes VMs.`);
+    if (!isCurrent()) return notice("warn", `The current state of ${name} is unknown.`);
+    if (state !== "up") return notice("busy", `${name} is not up. Resume it when it is up again.`);
+    if (isBack) return notice("good", `${name} is up again. Resume it so that it accepts VMs.`);
     if (present <= needed)
-      return notice("warn", `${name} is empty, but the cluster has no vote to spare: it may lose its quorum without it.`);
-    return notice("good", `${name} is empty: you can update it, reboot it or switch it off.`);
+      return notice("warn", `${name} is empty, but the cluster has no vote to spare: it may lose quorum without this node.`);
+    return notice("good", `${name} is empty: you can update it, reboot it or power it off.`);
   };
   return card("Maintenance", null, say(), row(resume("Resume", name, "primary"), h("a", { href: path() }, "Back to the overview")));
 }
 
 /** @param {BriefNode} node */
-const lastWord = ({ name, state }) => card("The maintenance is over", h("a", { href: path() }, "Back to the overview"),
-  state === "up" ? notice("good", `${name} takes VMs again.`) : notice("warn", `${name} takes VMs again once it is up.`),
+const lastWord = ({ name, state }) => card("Maintenance is complete", h("a", { href: path() }, "Back to the overview"),
+  state === "up" ? notice("good", `${name} accepts VMs again.`) : notice("warn", `${name} accepts VMs again once it is up.`),
   table(vmsOn(name), VM_COLUMNS, "It has no VMs yet."));
 
 /** @param {BriefNode} node */

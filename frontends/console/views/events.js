@@ -28,12 +28,12 @@ export const recentEvents = (about, shown) => card("Recent events", h("a", { hre
   eventList(about ? SEARCHED / 4 : shown, shown, event => !about || event.subject === about));
 
 export const operationsTable = matches => loaded(detail({ do: "operations" }), all => table(all.filter(matches).slice(-SHOWN).reverse(), {
-  Begun: one => h("time", when(one.begun_ms)),
+  Started: one => h("time", when(one.begun_ms)),
   Operation: one => [h("strong", one.subject), ` ${one.kind}`, ["live", "quick"].includes(one.kind) && " migration", hint(one.reason)],
-  Result: one => [badge(one.outcome, one.ended_ms ? toneOf(one.outcome) : "busy"), hint(one.text),
+  Status: one => [badge(one.outcome, one.ended_ms ? toneOf(one.outcome) : "busy"), hint(one.text),
     one.job && !one.ended_ms && runningJobs().filter(job => job.id === one.id).map(jobProgress)],
-  Took: one => one.ended_ms ? h("time", duration(one.ended_ms - one.begun_ms))
-    : action("Cancel operation", "operation cancel", [`${one.id}`]),
+  Duration: one => one.ended_ms ? h("time", duration(one.ended_ms - one.begun_ms)) : "–",
+  Actions: one => !one.ended_ms && action("Cancel operation", "operation cancel", [`${one.id}`]),
 }));
 
 export const jobsCard = () => runningJobs().length > 0 &&

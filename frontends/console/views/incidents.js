@@ -7,14 +7,14 @@ import { detail, model } from "../lib/model.js";
 import { badge, button, card, heading, hint, loaded, notice, path } from "../lib/parts.js";
 import { count, duration, percent, when } from "../lib/words.js";
 
-const KINDS = { "lost": "was lost", "daemon-down": "ran without its clusterd", "storage-lost": "lost a volume" };
+const KINDS = { "lost": "was lost", "daemon-down": "was running without clusterd", "storage-lost": "lost a volume" };
 const titleOf = incident => `${incident.name} ${KINDS[incident.kind] ?? incident.kind} at ${when(incident.lost_ms)}`;
 
 function summaryOf({ text, reason, vms, vms_more: more, budget_ms: budget }) {
   const back = vms.map(vm => vm.up_ms).filter(Boolean);
   return [reason, text,
     back.length > 0 && `${count(back.length, "VM")} back after ${duration(Math.max(...back))} at most (budget ${duration(budget)})`,
-    back.length > 0 && "counted from when the cluster noticed: the outage began earlier, and guests still have to boot",
+    back.length > 0 && "measured from when the failure was detected: the outage began earlier, and guests still have to boot",
     more > 0 && `${more} more are not listed`].filter(Boolean).join(" · ");
 }
 
@@ -24,11 +24,11 @@ function lanesOf(incident) {
   const tries = incident.tries.map(one => {
     const to = one.off ? Math.max(one.last_ms, incident.end_ms) : one.last_ms;
     return { name: one.device || "administrator", from: one.first_ms, to, tone: one.off ? "busy" : "bad",
-      text: one.off ? `proven off after ${duration(to)}` : `${one.text || "no answer yet"} (${count(one.times, "attempt")})` };
+      text: one.off ? `confirmed off after ${duration(to)}` : `${one.text || "no answer yet"} (${count(one.times, "attempt")})` };
   });
   return [...tries, ...incident.vms.map(({ name, free_ms: from, up_ms: to, ...vm }) => {
-    if (to) return { name, from, to, tone: "good", text: `runs on ${vm.node_name} after ${duration(to)}` };
-    if (vm.awaited) return { name, from, to: now, tone: "warn", text: from ? "waits for its start" : "waits for the proof" };
+    if (to) return { name, from, to, tone: "good", text: `running on ${vm.node_name} after ${duration(to)}` };
+    if (vm.awaited) return { name, from, to: now, tone: "warn", text: from ? "waiting to start" : "waiting for fencing" };
     return { name, from, to: from, tone: "idle", text: vm.stopped ? "was stopped" : "was not restarted" };
   })];
 }
@@ -44,9 +44,9 @@ async function copy(incident) {
   const report = [titleOf(incident), summaryOf(incident), ...lanesOf(incident).map(lane => `  ${lane.name}: ${lane.text}`)].join("\n");
   try {
     await navigator.clipboard.writeText(report);
-    note("good", "The report is in the clipboard");
+    note("good", "The report was copied to the clipboard");
   } catch {
-    note("warn", "The browser refuses the clipboard. Copy the report from here:", report);
+    note("warn", "The browser denied access to the clipboard. Copy the report from here:", report);
   }
 }
 
@@ -59,7 +59,7 @@ function incidentCard(incident) {
       incident.end === "open" && [answer("Approve fencing", "approve"), answer("Deny fencing", "deny")],
       button("Copy report", () => copy(incident))],
     h("p", summaryOf(incident)), !incident.over && incident.why && notice("warn", incident.why), lanes.length > 0 && timeline(lanes),
-    isLost && hint("If no device can prove it, and you have seen that it is off: ",
+    isLost && hint("If no fence device can confirm that the node is off, and you have verified it yourself, run: ",
       h("code", `clusterctl node confirm-dead ${incident.name}`))));
 }
 
@@ -70,4 +70,4 @@ export const restartsOf = id => [...detail({ do: "incidents" }).data ?? []].reve
 
 export const incidentsView = () => [heading("Incidents"), loaded(detail({ do: "incidents" }), all => all.length
   ? [...all].reverse().map(incidentCard)
-  : h("p.card.empty", "No node has failed. When one does, this page shows how it was proven off, and when each VM ran again."))];
+  : h("p.card.empty", "No node has failed. When one does, this page shows how it was fenced and when each VM was restarted."))];

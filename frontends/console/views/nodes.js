@@ -25,7 +25,7 @@ export const drainLink = node => !node.witness && (node.state === "up" || node.d
 /** @param {BriefNode} node */
 export const nodeMeters = ({ state, witness, load, memory_used_mib: used, memory_mib: memory }) => state === "up" && !witness && [
   meter("Memory", used, memory, `${mib(used)} of ${mib(memory)}`),
-  load ? meter("Processor", load.cpu, load.cpus * 1000) : meter("Processor", 0, 0, "not known yet"),
+  load ? meter("CPU", load.cpu, load.cpus * 1000) : meter("CPU", 0, 0, "not known yet"),
 ];
 
 const fences = name => card("Fence devices",
@@ -33,7 +33,7 @@ const fences = name => card("Fence devices",
   loaded(detail({ do: "fences" }), all => table(all.filter(device => !name || device.node_names.includes(name)).sort(byName), {
     "Name": device => [device.name, hint(device.agent)],
     "Address": device => device.params.find(({ key }) => ["ip", "ipaddr"].includes(key))?.value,
-    "Switches": device => device.node_names.join(", "),
+    "Nodes": device => device.node_names.join(", "),
     "Last test": device => device.tested_ms ? [badge("passed", "good"), " ", when(device.tested_ms)]
       : [device.test_node ? badge("failed") : badge("untested", "warn"), hint(device.test_result)],
     "Actions": device => [action("Test", "fence test", [device.name], { values: { NODE: name } }),
@@ -52,20 +52,20 @@ export const nodesView = () => [
     },
     Load: node => h("div.pair", nodeMeters(node)),
     Actions: drainLink,
-  }), hint("To add a node, run ", h("code", "clusterctl token"), " as root on one of these, and type what it prints on the new server.")),
+  }), hint("To add a node, run ", h("code", "clusterctl token"), " as root on any node, then run its output on the new server.")),
   patchingCard(),
   fences(""),
 ];
 
 const nodeFacts = ({ facts: has, ...node }, web) => facts({
-  "Since": when(node.since_ms), "Address": node.address, "Corosync's links": node.ring_links.join(", "),
-  "Votes": node.voter ? "yes" : "no",
+  "Since": when(node.since_ms), "Address": node.address, "Corosync links": node.ring_links.join(", "),
+  "Voter": node.voter ? "yes" : "no",
   "Failure domain": node.failure_domain,
-  "Proven off by": node.unprovable || node.proofs.map(proof => proof.name).join(", ") || "nothing",
+  "Fencing methods": node.unprovable || node.proofs.map(proof => proof.name).join(", ") || "none",
   "Validated": when(node.validated_ms),
-  "Processors": has && `${has.cpus} × ${has.cpu_vendor} ${has.cpu_model}`,
+  "CPUs": has && `${has.cpus} × ${has.cpu_vendor} ${has.cpu_model}`,
   "Bridges": has?.bridges.join(", "), "Web console": web,
-  "Moves VMs at": node.links.map(to => `${bytes(to.bytes_s)}/s to ${model.nodes.find(one => one.id === to.node)?.name}`).join(", "),
+  "Migration speed": node.links.map(to => `${bytes(to.bytes_s)}/s to ${model.nodes.find(one => one.id === to.node)?.name}`).join(", "),
   "Versions": has &&
     `clusterd ${has.daemon_version}, libvirt ${has.libvirt_version}, QEMU ${has.qemu_version}, Linux ${has.kernel_version}`,
 });
@@ -78,7 +78,7 @@ export function nodeView(node) {
       action("What if it fails?", "plan", ["restart", name], { title: `If ${name} failed now`, verb: "Show" }),
       action("Settings", "node set", [name], { verb: "Save" }), action("Remove", "node remove", [name])),
     node.why && notice("warn", node.why),
-    h("div.grid", card("Facts", null, h("p", densityOf(node, model.vms).text), nodeMeters(node),
+    h("div.grid", card("Details", null, h("p", densityOf(node, model.vms).text), nodeMeters(node),
       loaded(detail({ do: "node", name }), whole => nodeFacts(whole, node.web))),
       recentEvents(`node ${name}`, 6)),
     graphs({ node: name }),

@@ -6,7 +6,7 @@ import { model } from "../lib/model.js";
 import { badge, card, hint, link, notice, table } from "../lib/parts.js";
 import { capital, when } from "../lib/words.js";
 
-const INPUTS = { "--reboot": {}, "--at": { title: "Begin at", example: "sun 02:00" }, "--soak": { example: "24h" } };
+const INPUTS = { "--reboot": {}, "--at": { title: "Start at", example: "sun 02:00" }, "--soak": { example: "24h" } };
 const MORE = ["--nodes", "--parallel", "--before", "--after"];
 const WAYS = {
   "Upgrade the packages with apt": { fixed: ["--packages"], inputs: INPUTS, more: MORE },
@@ -17,15 +17,15 @@ const control = (text, verb, ...fixed) => action(text, `maintain ${verb}`, [], {
 
 function actions(run) {
   if (!run || ["done", "cancelled"].includes(run.state)) return action("Patch nodes", "maintain start", [], { ways: WAYS, stays: false });
-  return [run.state === "running" ? control("Pause", "pause") : control("Go on", "resume"),
-    run.state === "running" && run.not_before_ms > 0 && control("Go on now", "resume", "--now"),
-    run.state === "stopped" && control("Skip the node", "resume", "--skip"), control("Give up", "cancel")];
+  return [run.state === "running" ? control("Pause", "pause") : control("Resume", "resume"),
+    run.state === "running" && run.not_before_ms > 0 && control("Resume now", "resume", "--now"),
+    run.state === "stopped" && control("Skip the node", "resume", "--skip"), control("Cancel patching", "cancel")];
 }
 
 function stepBadge({ step, reason }, run) {
   if (reason) return [badge(`${step} failed`, "bad"), hint(reason)];
   if (["done", "skipped"].includes(step)) return badge(step);
-  if (run.state === "cancelled") return badge(step === "waiting" ? "not begun" : `cancelled while ${step}`);
+  if (run.state === "cancelled") return badge(step === "waiting" ? "not started" : `cancelled while ${step}`);
   return step === "waiting" ? badge(step) : badge(step, "busy");
 }
 
@@ -41,9 +41,9 @@ function hindrances(run) {
 
 export function patchingCard() {
   const run = model.status.maintenance;
-  if (!run) return card("Patching", actions(run), hint("The cluster can drain, patch and reboot its nodes in turns, while the VMs run."));
+  if (!run) return card("Patching", actions(run), hint("The cluster can drain, patch and reboot its nodes in turn while the VMs run."));
   return card("Patching", actions(run),
-    hint(`${capital(run.state)}. Ordered by ${run.who}, ${when(run.begun_ms)}.`,
+    hint(`${capital(run.state)}. Requested by ${run.who}, ${when(run.begun_ms)}.`,
       run.state === "running" && run.not_before_ms > 0 && ` The next node waits until ${when(run.not_before_ms)}.`),
     hindrances(run),
     table(run.turns, {

@@ -16,10 +16,10 @@ const isChanged = setting => setting.value !== setting.default;
 const openSetting = ({ name, value, help, unit, default: usual }) => openDialog({
   title: name, verb: "Save", values: { value },
   form: values => [hint(capital(help)), field(values, "value", { help: `default: ${usual || "empty"} ${unit}`, offers: [usual] })],
-  task: values => values.value === value ? "Nothing is changed yet." : commandTask("settings set", [], [name, values.value]),
+  task: values => values.value === value ? "No changes yet." : commandTask("settings set", [], [name, values.value]),
 });
 
-const settings = () => card("Changed ones first", search(filters.settings, "Search settings"), loaded(detail({ do: "settings" }), all =>
+const settings = () => card("Changed settings first", search(filters.settings, "Search settings"), loaded(detail({ do: "settings" }), all =>
   table(all.filter(one => contains(filters.settings.query, one.name, one.help))
     .sort((a, b) => Number(isChanged(b)) - Number(isChanged(a)) || byName(a, b)), {
     Setting: one => [h("strong", one.name), hint(capital(one.help))],
@@ -36,15 +36,15 @@ const notifications = () => card("Channels", guarded("Add channel", "notify add"
       one.tests.map(({ node_name: node, problem }) => [" ", problem ? badge(`${node} failed`, "bad") : badge(node, "good")])],
     Actions: one => [action("Test", "notify test", [one.name]), guarded("Change", "notify set", () => openChannel(one)),
       action("Remove", "notify remove", [one.name])],
-  }, "None. With a channel, the cluster tells you of trouble by mail, by a webhook or by a program of yours.")));
+  }, "None. With a channel, the cluster notifies you of problems by mail, by webhook or through your own program.")));
 
 const access = () => [
-  card("People", null, hint("People log in with their accounts on the nodes. Their groups give them a role."), facts({
+  card("Users", null, hint("Users log in with their accounts on the nodes. Their groups determine their role."), facts({
     Administrator: "root and the group clusterd: everything",
     Operator: "the group clusterd-operators: start, stop and move VMs, use their screens, drain nodes",
-    Reader: "everybody else, unless read_access says otherwise: look",
+    Reader: "everybody else, unless read_access says otherwise: view only",
   })),
-  card("Keys for programs", action("Add key", "key add", [], { look: "primary" }), !hasRole("administrator")
+  card("API keys", action("Add key", "key add", [], { look: "primary" }), !hasRole("administrator")
     ? hint("Only administrators see the keys.")
     : loaded(detail({ do: "run", args: ["key", "list"] }, ONCE), ran => table(ran.exit ? [] : ran.result, {
       Name: key => key.name,
@@ -54,7 +54,7 @@ const access = () => [
     }, sentences(ran) || "None."))),
 ];
 
-const commands = () => card("Commands of clusterctl", search(filters.commands, "Search commands"),
+const commands = () => card("clusterctl commands", search(filters.commands, "Search commands"),
   table([...model.commands.values()].filter(one => contains(filters.commands.query, one.words, one.brief)), {
     Command: ({ words }) => guarded(words, words, () => openCommand(words, [], {})),
     Purpose: one => capital(one.brief),

@@ -17,8 +17,8 @@ const report = ({ passed, results, at_ms: at, who }) => card(`${count(passed, "c
 
 export const validateView = () => [
   heading("Validate", null, action("Validate now", "validate", [], { look: "primary", leaves: true,
-    inputs: { KIND: { title: "Kinds of checks", help: "one on each line; empty: all" } } })),
+    inputs: { KIND: { title: "Check categories", help: "one per line; leave empty for all" } } })),
   soakCard(),
   loaded(detail({ do: "validation" }), last => last ? report(last)
-    : h("p.card.empty", "The cluster was never validated. A validation checks nodes, network, storage and fencing while the VMs run.")),
+    : h("p.card.empty", "The cluster has never been validated. Validation checks nodes, network, storage and fencing while the VMs run.")),
 ];

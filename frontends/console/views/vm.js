@@ -27,19 +27,19 @@ function buttons(vm, whole) {
   const running = { unless: vm.state !== "running" && `${vm.name} is ${vm.state}.` };
   const after = () => { location.hash = path("vms"); };
   const showNew = values => { location.hash = path("vms", values["NEW-NAME"].trim()); };
-  const way = { inputs: { ...vm.state !== "stopped" && { "--cold": { title: "Boot anew" } },
+  const way = { inputs: { ...vm.state !== "stopped" && { "--cold": { title: "Cold boot" } },
     ...whole?.after.length && { "--now": { title: "Skip the start order" } } } };
   return [
-    isOff ? act("Start", "start", { look: "primary", way, unless: vm.is_template && "A template never starts: clone it." })
+    isOff ? act("Start", "start", { look: "primary", way, unless: vm.is_template && "A template cannot start: clone it instead." })
       : act("Shut down", "stop"),
     vm.state === "paused" && vm.seen_reason !== "unresponsive" && (vm.seen_reason === "crashed"
       ? act("Reset", "reset", { look: "primary" })
       : act(vm.seen_reason === "asleep" ? "Wake" : "Resume", "resume", { look: "primary" })),
     vm.to_name || whole?.queued || whole?.disk_move ? act("Cancel move", "cancel")
       : guarded("Move", "vm migrate", () => openMove([vm]), { unless: isOff && running.unless }),
-    guarded("Settings", "vm set", () => openSettings([vm.name], whole), { unless: !whole && "They are being read." }),
+    guarded("Settings", "vm set", () => openSettings([vm.name], whole), { unless: !whole && "The settings are still loading." }),
     menu("More", act("Reboot", "reboot", running), act("Pause", "pause", running), act("Reset", "reset", running),
-      act("Switch off", "stop", { values: { "--force": true } }),
+      act("Power off", "stop", { values: { "--force": true } }),
       act("Clone", "clone", { inputs: { "--volume": {}, "--stopped": {}, ...vm.is_template && { "--linked": {} } }, after: showNew,
         unless: vm.runs && `Shut ${vm.name} down first: only a template or a VM that is off can be cloned.` }),
       act("Rename", "rename", { after: showNew }), action("Explain placement", "why vm", [vm.name]), act("Remove", "remove", { after })),
@@ -51,16 +51,17 @@ function questions({ name, changed_outside: changed, chain_seen: chain, not_look
   const accept = (text, option) => action(text, "vm accept", [name], { way: { fixed: [option] } });
   return [
     (changed || chain) &&
-      notice("warn", `Changed outside of the cluster: ${changed || "the files of its disks"}`, accept("Accept changes", "--changed")),
+      notice("warn", `Changed outside of the cluster: ${changed || "its disk files"}`, accept("Accept changes", "--changed")),
     // Every new VM waits for a moment until the nodes have looked.
     unheard.length > 0 && isHeldUp &&
-      notice("warn", `It is not known whether ${name} runs on ${unheard.join(", ")}.`, accept("It does not run there", "--not-running")),
+      notice("warn", `It is not known whether ${name} is running on ${unheard.join(", ")}.`,
+        accept("It is not running there", "--not-running")),
   ];
 }
 
 function openRestart(name) {
   const effect = () => `${name} would be shut down, and started with the changes. ` +
-    "If they do not let it start, it stays off. Keep this page open until it runs again.";
+    "If it cannot start with them, it stays off. Keep this page open until it runs again.";
   openDialog({ title: `Restart to apply: ${name}`, verb: "Restart", values: {}, form: () => null,
     task: () => ({ ...inTurn(commandTask("vm stop", [], [name]), commandTask("vm start", [], [name])),
       plan: undefined, effect, danger: true }) });
@@ -82,23 +83,23 @@ function summary(vm, whole) {
   const { guest, protected: { power_loss_reason: powerLoss } } = whole;
   const reach = detail({ do: "reach", name: vm.name }, `${vm.owner_name} ${every(30)}`);
   return [h("div.grid",
-    card("Facts", null, facts({
+    card("Details", null, facts({
       "Node": VM_COLUMNS.Node(vm), "Since": vm.state !== "paused" && when(whole.since_ms),
-      "Memory": mib(vm.memory_mib), "Processor": VM_COLUMNS.Processor(vm),
-      "Failover": whole.protected.ok ? "starts elsewhere if its node fails" : whole.protected.reason, "Priority": whole.priority,
+      "Memory": mib(vm.memory_mib), "CPU": VM_COLUMNS.CPU(vm),
+      "Failover": whole.protected.ok ? "restarts elsewhere if its node fails" : whole.protected.reason, "Priority": whole.priority,
       "Rules": ["apart", "together", "spread", "near"].filter(key => whole[key]).map(key => `${key}: ${whole[key]}`).join("; "),
       "On power loss": powerLoss && h("details", h("summary", "not protected"), powerLoss),
       "Last backup": when(vm.backup_ms), "Tags": vm.tags.join(", "), "Notes": whole.notes, "System": guest?.os,
       "Host name": guest?.host_name, "Addresses": guest?.addresses.map(one => one.address).join(", "),
     }), guest?.file_systems.map(system => meter(system.mount, system.used_mib, system.size_mib))),
-    card("Where it could go", null, loaded(reach, ([one]) => table(one?.nodes ?? [],
+    card("Where it can run", null, loaded(reach, ([one]) => table(one?.nodes ?? [],
       { Node: node => node.name, Possible: possible }, "There is no other node."))),
     preview(vm)),
   graphs({ name: vm.name })];
 }
 
 const definition = name => loaded(detail({ do: "dumpxml", name }), dump =>
-  card("libvirt's XML", guarded("Edit", "vm set", () => openDefinition(dump)), h("pre", dump.xml)));
+  card("libvirt XML", guarded("Edit", "vm set", () => openDefinition(dump)), h("pre", dump.xml)));
 
 function tabView(vm, tab, answer) {
   switch (tab) {

@@ -10,7 +10,7 @@ const BOOT_WORDS = { hd: "disk", cdrom: "CD", interface: "network" };
 
 function insertCd(name, text, target = "") {
   const example = `${model.volumes.find(volume => !volume.for_backups)?.name ?? "data1"}:rescue.iso`;
-  const inputs = { ISO: { title: "Image", help: "VOLUME:FILE, or a path that all nodes reach", example } };
+  const inputs = { ISO: { title: "Image", help: "VOLUME:FILE, or a path that all nodes can access", example } };
   return action(text, "vm cd insert", [name],
     { way: { inputs, more: ["--target", "--force", "--next-start"] }, values: { "--target": target } });
 }
@@ -23,7 +23,7 @@ const driveActions = (name, { target, source }) => [
 
 function disks({ name, essence }) {
   const offers = model.volumes.filter(volume => !volume.for_backups).map(volume => `${volume.name}:20G`);
-  const where = { title: "Volume and size", help: "or the path of an image that exists", example: offers[0], offers };
+  const where = { title: "Volume and size", help: "or the path of an existing image", example: offers[0], offers };
   // This opens the images, so it is repeated only with other hardware.
   const listed = hasRole(model.commands.get("vm disk list").role) &&
     detail({ do: "run", args: ["vm", "disk", "list", "--", name] }, essence.digest).data?.result;
@@ -76,8 +76,8 @@ export const snapshots = vm => card("Snapshots", action("Take snapshot", "vm sna
   table(vm.snapshots, {
     Name: one => one.name,
     Taken: one => [when(one.at_ms), hint(one.who)],
-    Holds: one => one.image ? "disks and memory" : "disks",
+    Contains: one => one.image ? "disks and memory" : "disks",
     State: one => [badge(one.state), hint(one.text)],
     Actions: one => [action("Revert", "vm snapshot revert", [vm.name, one.name]),
       action("Remove", "vm snapshot remove", [vm.name, one.name])],
-  }, "No snapshots. Take one before a risky change, and you can go back to it."));
+  }, "No snapshots. Take one before a risky change so that you can revert to it."));

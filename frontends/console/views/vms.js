@@ -12,7 +12,7 @@ import { searchVms } from "../lib/vm_search.js";
 import { compare, count, mib } from "../lib/words.js";
 
 const PAGE = 200;
-const SORTS = { Name: "name", State: "state", Node: "owner_name", Memory: "memory_mib", Processor: "cpu_percent", Failover: "protection" };
+const SORTS = { Name: "name", State: "state", Node: "owner_name", Memory: "memory_mib", CPU: "cpu_percent", Failover: "protection" };
 const list = { query: "", sort: "Name", direction: 1, limit: PAGE, chosen: new Set() };
 
 /** @type {Record<string, (vm: BriefVm) => any>} */
@@ -21,7 +21,7 @@ export const VM_COLUMNS = {
   State: vm => [badge(vmState(vm)), progress(vm), vm.detail && hint(vm.detail)],
   Node: vm => vm.to_name ? `${vm.from_name} → ${vm.to_name}` : link("nodes", vm.owner_name),
   Memory: vm => mib(vm.memory_mib),
-  Processor: vm => [vm.cpu_percent >= 0 && `${vm.cpu_percent} % of `, count(vm.vcpus, "CPU")],
+  CPU: vm => [vm.cpu_percent >= 0 && `${vm.cpu_percent} % of `, count(vm.vcpus, "vCPU")],
   Failover: vm => ({ yes: "protected", no: badge("not protected", "warn"), exempt: "–" })[vm.protection],
 };
 
@@ -39,7 +39,7 @@ const checkbox = (name, vms) => h("input", {
 });
 
 const sorter = title => button([title, list.sort === title && (list.direction > 0 ? " ↑" : " ↓")],
-  () => change({ sort: title, direction: list.sort === title ? -list.direction : 1 }), { class: "plain", title: "Sort by this" });
+  () => change({ sort: title, direction: list.sort === title ? -list.direction : 1 }), { class: "plain", title: "Sort by this column" });
 
 /** @param {BriefVm[]} vms */
 function bulkActions(vms) {

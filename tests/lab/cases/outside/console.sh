@@ -7,6 +7,8 @@
 # shellcheck disable=SC1091
 . "$lab_home/lib/console.sh"
 # shellcheck disable=SC1091
+. "$lab_home/lib/jobs.sh"
+# shellcheck disable=SC1091
 . "$lab_home/lib/screens.sh"
 
 for node in $(nodes); do
@@ -27,6 +29,8 @@ mkdir -p "$lab_dir/store" "$lab_dir/far/store"
 done_ "$lab_dir/far/clusterctl" volume add store "dir:$lab_dir/far/store" --declared-shared --for backups
 truncate -s 1M "$lab_dir/shared/installer.iso"
 qemu-img create -q -f vmdk "$lab_dir/shared/old.vmdk" 16M
+head -c 16M /dev/urandom >"$lab_dir/shared/held.raw"
+hold_jobs
 
 CONSOLE_STORE=$lab_dir/store in_browser daily
 in_browser replayed
