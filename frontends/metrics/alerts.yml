@@ -9,139 +9,139 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No node has a quorum: nothing is started or failed over"
-          description: "clusterctl status says which nodes are missing"
+          summary: "No node has quorum: VMs cannot start or fail over"
+          description: "Run clusterctl status to see which nodes are missing"
       - alert: ClusterdVmDown
         expr: count without (vm) (max without (instance) (clusterd_vm_running)
           < max without (instance) (clusterd_vm_wanted))
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "VMs that should run and do not: {{ $value }}"
-          description: "clusterctl status names them, and says why"
+          summary: "VMs that should be running but are not: {{ $value }}"
+          description: "Run clusterctl status to see which VMs are down, and why"
       - alert: ClusterdCopiesDiffer
         expr: max without (instance) (clusterd_copies_differ) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The records of nodes differ"
-          description: "clusterctl status says what to do"
+          summary: "The nodes' copies of the cluster's records differ"
+          description: "Run clusterctl status to see what to do"
       - alert: ClusterdDaemonDown
         expr: clusterd_up == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "clusterd on {{ $labels.instance }} does not answer"
-          description: "systemctl status clusterd"
+          summary: "clusterd on {{ $labels.instance }} is not responding"
+          description: "Run systemctl status clusterd"
       - alert: ClusterdSilent
         expr: max_over_time(clusterd_up[1d]) unless clusterd_up
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gives no metrics of clusterd any more"
-          description: "Look at the node, and at clusterd-metrics.service"
+          summary: "{{ $labels.instance }} has stopped reporting clusterd metrics"
+          description: "Check the node and its clusterd-metrics.service"
       - alert: ClusterdStale
         expr: time() - node_textfile_mtime_seconds{file=~".*clusterd.prom"} > 120
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The metrics of {{ $labels.instance }} are not renewed"
-          description: "systemctl status clusterd-metrics"
+          summary: "The metrics of {{ $labels.instance }} are no longer being updated"
+          description: "Run systemctl status clusterd-metrics"
       - alert: ClusterdNodeAway
         expr: max without (instance, state) (clusterd_node_state{state=~"daemon-down|lost|off|left"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.node }} is away"
-          description: "clusterctl node show {{ $labels.node }}"
+          summary: "Node {{ $labels.node }} is not up"
+          description: "Run clusterctl node show {{ $labels.node }}"
       - alert: ClusterdUnprotected
         expr: count without (vm) (max without (instance) (clusterd_vm_protected) == 0)
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "VMs that would not start elsewhere: {{ $value }}"
-          description: "clusterctl status says what is missing"
+          summary: "VMs that are not protected by failover: {{ $value }}"
+          description: "Run clusterctl status to see what is missing"
       - alert: ClusterdNoRoom
         expr: max without (instance) (clusterd_room) == 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A VM would find no place after the death of a node"
-          description: "clusterctl status names it"
+          summary: "A VM would have nowhere to restart if a node failed"
+          description: "Run clusterctl status for details"
       - alert: ClusterdUnfenceable
         expr: max without (instance) (clusterd_node_fenceable) == 0
           and max without (instance, state) (clusterd_node_state{state="up"}) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The death of {{ $labels.node }} could not be proven"
-          description: "clusterctl fence list"
+          summary: "Node {{ $labels.node }} could not be fenced if it failed"
+          description: "Run clusterctl fence list"
       - alert: ClusterdVolumeFull
         expr: max without (instance) (clusterd_volume_free_bytes / clusterd_volume_size_bytes) < 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Volume {{ $labels.volume }} is more than 90 % full"
-          description: "Grow it, or move disks away"
+          description: "Grow the volume, or move disks to another one"
       - alert: ClusterdVolumeFilling
         expr: predict_linear(max without (instance) (clusterd_volume_free_bytes)[6h:5m], 86400) < 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "Volume {{ $labels.volume }} will be full within a day"
-          description: "Grow it, or move disks away"
+          description: "Grow the volume, or move disks to another one"
       - alert: ClusterdRestless
         expr: max without (instance) (changes(clusterd_epochs_total[1h])) > 6
         labels: {severity: warning}
         annotations:
-          summary: "The cluster forms anew again and again"
-          description: "clusterctl validate tests the network"
+          summary: "The cluster keeps re-forming"
+          description: "Run clusterctl validate to test the network"
       - alert: ClusterdSlowFailover
         expr: max without (instance) (increase(clusterd_failover_seconds_count[1h])
           - ignoring (le) increase(clusterd_failover_seconds_bucket{le=~"60|60.0"}[1h])) > 0.5
         labels: {severity: warning}
         annotations:
           summary: "A VM was down for more than a minute in a failover"
-          description: "clusterctl incident show"
+          description: "Run clusterctl incident show"
       - alert: ClusterdDisarmed
         expr: max without (instance) (clusterd_disarmed) == 1
         for: 4h
         labels: {severity: warning}
         annotations:
           summary: "Fencing is suspended"
-          description: "clusterctl arm"
+          description: "Run clusterctl arm"
       - alert: ClusterdFenceUntested
         expr: time() - max without (instance) (clusterd_fence_tested_timestamp_seconds) > 30 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.device }} has no good test within 30 days"
-          description: "clusterctl fence test {{ $labels.device }} {{ $labels.node }}"
+          summary: "{{ $labels.device }} has not passed a test in the last 30 days"
+          description: "Run clusterctl fence test {{ $labels.device }} {{ $labels.node }}"
       - alert: ClusterdBackupOverdue
         expr: max without (instance) (clusterd_backups_overdue) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Backups of VMs are overdue"
-          description: "clusterctl status names them"
+          summary: "VM backups are overdue"
+          description: "Run clusterctl status to list them"
       - alert: ClusterdChannelFails
         expr: max without (instance) (clusterd_notifications_failing) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Channel {{ $labels.channel }} does not deliver"
-          description: "clusterctl notify list"
+          summary: "Channel {{ $labels.channel }} cannot deliver notifications"
+          description: "Run clusterctl notify list"
       - alert: ClusterdSecondSite
         expr: max without (instance) (clusterd_site_problems) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "A peer or a replica has a problem"
-          description: "clusterctl status names it"
+          description: "Run clusterctl status for details"
       # For problems without a rule of their own. The severity is that of the problems.
       - alert: ClusterdLastingProblem
         expr: max without (instance) (clusterd_problems) > 0
         for: 30m
         annotations:
-          summary: "Problems that last: {{ $value }}"
-          description: "clusterctl status names them"
+          summary: "Persistent problems: {{ $value }}"
+          description: "Run clusterctl status to list them"

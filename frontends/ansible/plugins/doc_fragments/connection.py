@@ -7,15 +7,15 @@ class ModuleDocFragment:
 options:
   endpoints:
     description:
-      - Gates of the cluster, such as C(https://n1:16526). The first one that can decide is used.
+      - The cluster's HTTPS endpoints (clusterd-gate), such as C(https://n1:16526). The first usable one is chosen.
       - Without them the task must run on a node, and has the role of its user there.
     type: list
     elements: str
   key:
-    description: For I(endpoints), a key of C(clusterctl key add). The default is the variable C(CLUSTERD_KEY).
+    description: The key for I(endpoints), from C(clusterctl key add). Defaults to the environment variable C(CLUSTERD_KEY).
     type: str
   ca_path:
-    description: A file with the certificates of the gates or of their authority. The default is what the system trusts.
+    description: A file with the certificates of the endpoints or of their CA. The default is the system's trust store.
     type: path
   timeout:
     description: Seconds to wait for each operation.

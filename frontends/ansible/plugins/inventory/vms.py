@@ -16,20 +16,20 @@ name: vms
 short_description: The VMs of a cluster as hosts
 description:
   - Reads a file whose name ends with C(clusterd.yml) or C(clusterd.yaml).
-  - Each VM but templates is in the groups C(clusterd_vms), C(state_STATE), C(node_NODE) and C(tag_TAG).
-  - The variable C(clusterd) is its record, as C(clusterctl vm list --json) has it.
+  - Every VM except templates is in the groups C(clusterd_vms), C(state_STATE), C(node_NODE) and C(tag_TAG).
+  - The variable C(clusterd) is its record, as C(clusterctl vm list --json) prints it.
 extends_documentation_fragment: constructed
 options:
   plugin: {description: The name of this plugin., required: true, choices: [clusterd.cluster.vms]}
-  endpoints: {description: Gates of the cluster. Without them Ansible must run on a node., type: list, elements: str}
-  key: {description: A key of C(clusterctl key add)., type: str, env: [{name: CLUSTERD_KEY}]}
-  ca_path: {description: A file with the certificates of the gates or of their authority., type: path}
+  endpoints: {description: The cluster's HTTPS endpoints. Without them Ansible must run on a node., type: list, elements: str}
+  key: {description: A key created with C(clusterctl key add)., type: str, env: [{name: CLUSTERD_KEY}]}
+  ca_path: {description: A file with the certificates of the endpoints or of their CA., type: path}
 """
 
 EXAMPLES = """
 plugin: clusterd.cluster.vms
 endpoints: [https://n1, https://n2]
-# Only for guests that you trust: the address is their own word.
+# Only for guests that you trust: the guest itself reports the address.
 compose:
   ansible_host: clusterd.guest.addresses[0].address
 """

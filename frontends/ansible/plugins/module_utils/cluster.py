@@ -31,7 +31,7 @@ def data_of(lines: bytes) -> Any:
     except ValueError:
         records = []
     if not records or not records[-1].get("last"):
-        raise Refusal("unknown-outcome", "the answer is not complete")
+        raise Refusal("unknown-outcome", "the response is incomplete")
     if not records[-1]["ok"]:
         raise Refusal(records[-1]["error"]["code"], records[-1]["error"]["text"])
     parts = [record["data"] for record in records]
@@ -48,9 +48,9 @@ class Relay:
             relay = subprocess.run(["clusterctl", "relay"], input=json.dumps(request).encode() + b"\n",
                                    capture_output=True, timeout=timeout_s, check=False)
         except OSError as error:
-            raise Refusal("no-daemon", f"clusterctl cannot be run ({error.strerror}): run this on a node, or give endpoints") from error
+            raise Refusal("no-daemon", f"clusterctl cannot be run ({error.strerror}): run this on a node, or specify endpoints") from error
         except subprocess.TimeoutExpired as error:
-            raise Refusal("unknown-outcome", f"clusterctl has not answered in {timeout_s} s") from error
+            raise Refusal("unknown-outcome", f"clusterctl did not respond within {timeout_s} s") from error
         if not relay.stdout:
             raise Refusal("no-daemon", relay.stderr.decode(errors="replace").strip())
         return data_of(relay.stdout)
@@ -61,11 +61,11 @@ class Gates:
 
     def __init__(self, endpoints: list[str], key: str | None, ca_path: str | None) -> None:
         if not key or not key.strip().isprintable():
-            raise Refusal("invalid", "endpoints need a key: clusterctl key add makes one")
+            raise Refusal("invalid", "endpoints need a key: create one with clusterctl key add")
         self.key = key.strip()
         self.urls = [urllib.parse.urlsplit(endpoint) for endpoint in endpoints]
         if any(url.scheme != "https" or not url.hostname for url in self.urls):
-            raise Refusal("invalid", "an endpoint has the form https://HOST or https://HOST:PORT")
+            raise Refusal("invalid", "an endpoint must look like https://HOST or https://HOST:PORT")
         try:
             self.context = ssl.create_default_context(cafile=ca_path)
         except OSError as error:

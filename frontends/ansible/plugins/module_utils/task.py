@@ -55,7 +55,7 @@ class Task:
         end = time.monotonic() + self.params["timeout"]
         while not self.checks and not is_reached():
             if time.monotonic() > end:
-                raise Refusal("timeout", f"waited {self.params['timeout']} s for {what}; the cluster goes on with it")
+                raise Refusal("timeout", f"waited {self.params['timeout']} s for {what}; the operation continues in the cluster")
             time.sleep(LOOK_S)
 
     def await_operation(self, op: int) -> None:

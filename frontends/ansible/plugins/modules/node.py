@@ -11,11 +11,11 @@ short_description: Drain a node, resume it, and change its settings
 extends_documentation_fragment: clusterd.cluster.connection
 description: The node must have joined the cluster. A drain waits until its VMs have left.
 options:
-  name: {description: Its name., type: str, required: true}
-  state: {description: Whether it takes VMs. By default that stays as it is., type: str, choices: [active, drained]}
+  name: {description: The name of the node., type: str, required: true}
+  state: {description: Whether the node accepts VMs. Unchanged by default., type: str, choices: [active, drained]}
   shutdown: {description: A drain shuts down the VMs that cannot move., type: bool, default: false}
   failback: {description: C(active) brings back the VMs that the drain moved away., type: bool, default: false}
-  settings: {description: Keys of C(clusterctl node set)., type: dict, default: {}}
+  settings: {description: Settings as for C(clusterctl node set)., type: dict, default: {}}
 """
 
 EXAMPLES = """
@@ -25,7 +25,7 @@ EXAMPLES = """
 """
 
 RETURN = """
-node: {description: The node as C(clusterctl node show --json) has it., type: dict, returned: success}
+node: {description: The node as C(clusterctl node show --json) prints it., type: dict, returned: success}
 """
 
 OPTIONS = {

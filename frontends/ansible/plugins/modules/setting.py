@@ -11,8 +11,8 @@ short_description: Change a setting of the cluster
 extends_documentation_fragment: clusterd.cluster.connection
 description: C(clusterctl settings get) lists the settings and their units.
 options:
-  name: {description: Its name., type: str, required: true}
-  value: {description: Its value; a number has no unit. C(default) restores the default., type: raw, required: true}
+  name: {description: The name of the setting., type: str, required: true}
+  value: {description: The new value. Give numbers without a unit. C(default) restores the default., type: raw, required: true}
 """
 
 EXAMPLES = """
@@ -20,7 +20,7 @@ EXAMPLES = """
 """
 
 RETURN = """
-value: {description: Its value afterwards., type: str, returned: success}
+value: {description: The resulting value., type: str, returned: success}
 """
 
 

@@ -16,28 +16,28 @@ short_description: Add, change, start, stop and remove a VM
 extends_documentation_fragment: clusterd.cluster.connection
 description:
   - Changes only what differs, and waits until that is done. The cluster chooses the node.
-  - A new VM is made of I(definition), of I(clone_of), or of I(create) alone.
+  - A new VM is created from I(definition), from I(clone_of), or from I(create) alone.
 options:
-  name: {description: Its name., type: str, required: true}
+  name: {description: The name of the VM., type: str, required: true}
   state:
-    description: C(present) leaves a VM running or stopped, and a new one stopped. C(absent) shuts it down first.
+    description: C(present) keeps the state of an existing VM, and leaves a new one stopped. C(absent) shuts the VM down first.
     type: str
     choices: [present, running, stopped, absent]
     default: present
   definition:
     description:
-      - Its XML for libvirt. A running VM gets a changed one at its next start.
-      - It is applied if this text is not the one that was applied last, and then replaces changes that were made in other ways.
+      - The VM's libvirt XML. Changes to a running VM take effect at its next start.
+      - It is applied only if it differs from the text that was last applied, and then overwrites changes made in other ways.
     type: str
-  clone_of: {description: The template or VM of which a new one is a clone., type: str}
+  clone_of: {description: The template or VM to clone a new VM from., type: str}
   create:
     description: Options of C(clusterctl vm add) or C(vm clone), such as C(disk) and C(nic). An existing VM ignores them.
     type: dict
     default: {}
-  memory_mib: {description: Its memory., type: int}
-  vcpus: {description: Its virtual CPUs., type: int}
-  settings: {description: Keys of C(clusterctl vm set). Others stay as they are., type: dict, default: {}}
-  force: {description: Switch it off without a shutdown., type: bool, default: false}
+  memory_mib: {description: The memory size in MiB., type: int}
+  vcpus: {description: The number of vCPUs., type: int}
+  settings: {description: Settings as for C(clusterctl vm set). Others stay as they are., type: dict, default: {}}
+  force: {description: Power the VM off without a shutdown., type: bool, default: false}
   with_disks: {description: C(absent) also deletes its disks., type: bool, default: false}
 """
 
@@ -52,7 +52,7 @@ EXAMPLES = """
 
 RETURN = """
 vm:
-  description: The VM as C(clusterctl vm show --json) has it, with the secrets of its definition hidden; null if there is none.
+  description: The VM as C(clusterctl vm show --json) prints it, with the secrets of its definition hidden; null if there is none.
   type: dict
   returned: success
 """
@@ -106,7 +106,7 @@ def add(task: Task) -> None:
         size = {"memory": params["memory_mib"] and f"{params['memory_mib']}M", "cpus": params["vcpus"]}
         task.run("vm add", {**size, **options}, task.name)
     else:
-        raise Refusal("no-such", f"there is no VM {task.name}: give definition, clone_of or create to add it")
+        raise Refusal("no-such", f"there is no VM {task.name}: specify definition, clone_of or create to add it")
     task.note("state", "absent", params["state"])
 
 
@@ -169,7 +169,7 @@ def settings_of(vm: Record) -> Record:
 def work(task: Task) -> Record:
     state = task.params["state"]
     if {"memory", "vcpus"} & set(task.params["settings"]):
-        raise Refusal("invalid", "the size is no setting here: use the options memory_mib and vcpus")
+        raise Refusal("invalid", "memory and vcpus are not allowed in settings: use the options memory_mib and vcpus")
     vm = task.cluster.vm(task.name)
     if state == "absent":
         if vm:

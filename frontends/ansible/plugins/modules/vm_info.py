@@ -12,10 +12,10 @@ short_description: Read VMs
 extends_documentation_fragment: clusterd.cluster.connection
 description: Returns all VMs, or those that match.
 options:
-  name: {description: Only this one; it comes with its definition., type: str}
-  tag: {description: Only those with this tag., type: str}
+  name: {description: Return only this VM and include its definition., type: str}
+  tag: {description: Return only VMs with this tag., type: str}
   with_secrets:
-    description: With false the passwords and keys in the definition are hidden. Otherwise give the task C(no_log).
+    description: If false, passwords and keys in the definition are hidden. Otherwise, set C(no_log) on the task.
     type: bool
     default: true
 """
@@ -26,7 +26,7 @@ EXAMPLES = """
 """
 
 RETURN = """
-vms: {description: The VMs as C(clusterctl vm list --json) has them., type: list, elements: dict, returned: success}
+vms: {description: The VMs as C(clusterctl vm list --json) prints them., type: list, elements: dict, returned: success}
 """
 
 

@@ -9,17 +9,17 @@ DOCUMENTATION = """
 module: volume
 short_description: Add, change and remove a volume
 extends_documentation_fragment: clusterd.cluster.connection
-description: It never formats or moves a volume that the cluster has. A removal leaves the data.
+description: This module never formats or moves an existing volume. Removing a volume keeps its data.
 options:
-  name: {description: Its name., type: str, required: true}
-  state: {description: Whether the cluster has it., type: str, choices: [present, absent], default: present}
+  name: {description: The name of the volume., type: str, required: true}
+  state: {description: Whether the volume should exist., type: str, choices: [present, absent], default: present}
   where: {description: "C(dir:PATH) or C(nfs:SERVER:/EXPORT), as for C(clusterctl volume add). Not for a LUN.", type: str}
   create:
     description: Options of C(clusterctl volume add), such as C(device) and C(format). An existing volume ignores them.
     type: dict
     default: {}
   password: {description: The CHAP password of a new volume's array., type: str}
-  settings: {description: Keys of C(clusterctl volume set)., type: dict, default: {}}
+  settings: {description: Settings as for C(clusterctl volume set)., type: dict, default: {}}
 """
 
 EXAMPLES = """
@@ -27,7 +27,7 @@ EXAMPLES = """
 """
 
 RETURN = """
-volume: {description: The volume as C(clusterctl volume list --json) has it; null if there is none., type: dict, returned: success}
+volume: {description: The volume as C(clusterctl volume list --json) prints it; null if there is none., type: dict, returned: success}
 """
 
 OPTIONS = {
@@ -49,7 +49,7 @@ def add(task: Task) -> None:
 def check_place(task: Task, volume: Record) -> None:
     place = (volume["source"] or volume["target"]).rstrip("/")
     if task.params["where"] and task.params["where"].rstrip("/") not in (place, f"{volume['driver']}:{place}"):
-        raise Refusal("exists", f"volume {task.name} is at {volume['driver']}:{place}: remove it first, or take another name")
+        raise Refusal("exists", f"volume {task.name} is at {volume['driver']}:{place}: remove it first, or choose another name")
 
 
 def work(task: Task) -> Record:

@@ -71,5 +71,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: "VMs that should run and do not: 1"
-              description: clusterctl status names them, and says why
+              summary: "VMs that should be running but are not: 1"
+              description: Run clusterctl status to see which VMs are down, and why
