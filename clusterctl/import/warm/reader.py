@@ -42,7 +42,7 @@ def run(*words: str) -> str:
         done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=dict(os.environ, LC_ALL="C.UTF-8"))
     except FileNotFoundError:
-        raise Refusal("%s is not installed there" % words[0])
+        raise Refusal("%s is not installed on the source host" % words[0])
     if done.returncode:
         said = (done.stderr or done.stdout).decode(errors="replace")
         raise Refusal("%s: %s" % (words[0], " ".join(said.split())[:1000] or "it failed"))
@@ -60,7 +60,7 @@ def read_text(path: str) -> str:
     with open(path, "rb") as file:
         text = file.read(1 << 20)
     if b"\0" in text.rstrip(b"\0"):
-        raise Refusal("%s is no text, as a description is" % path)
+        raise Refusal("%s is not a text file, so it cannot describe a guest or a disk" % path)
     return text.rstrip(b"\0").decode(errors="replace")
 
 
@@ -125,7 +125,7 @@ class Nbd:
         while not flags & 1:
             magic, flags, kind, size = struct.unpack(">IHH8xI", self.take(20))
             if magic != 0x668E33EF:
-                raise ConnectionError("QEMU's answer is not understood")
+                raise ConnectionError("QEMU sent an unexpected reply")
             chunks.append((kind, self.take(size)))
         if any(kind >> 15 for kind, _ in chunks):
             raise Refusal("it cannot be read at byte %d" % offset)
@@ -141,7 +141,7 @@ class Nbd:
             elif kind == 2:
                 got += struct.unpack(">I", data[8:])[0]
         if got != length or len(block) != length:
-            raise Refusal("it is read in part at byte %d" % offset)
+            raise Refusal("incomplete read at byte %d" % offset)
         return block
 
     def blocks(self, context: str, is_wanted: "Callable[[int], int]") -> bytes:
@@ -241,7 +241,7 @@ class Backup(Nbd):
         """The guest's writes would fail if the job's scratch file filled the file system."""
         while not self.why and not self.over.wait(0.5):
             if free_bytes(os.path.dirname(path)) < min(self.size, RESERVE):
-                self.why = "the room beside it runs out: make room there, or use --compare"
+                self.why = "its file system is almost full: free some space, or use --compare"
             elif time.monotonic() - self.heard > IDLE_S:
                 self.why = "nothing was copied for %d s" % IDLE_S
         if self.why:
@@ -380,14 +380,14 @@ class Libvirt(Home):
     def describe(self) -> dict:
         info, text = self.virsh("dominfo"), self.definition()
         if not re.search(r"^Persistent: +yes", info, re.M):
-            raise Refusal("libvirt forgets the guest when it stops: virsh define its XML there first")
+            raise Refusal("the guest is transient: run virsh define on the source host first")
         self.root = self.parse(text)
         path, kind = self.variables()
         size = Disk("nvram", spec_of(path, kind)).info["virtual-size"] if os.path.isfile(path) else 0
         saved = re.search(r"^Managed save: +yes", info, re.M)
         return {"id": self.guest, "text": self.unbarred(text), "off": self.is_off(),
                 "barred": "'%s'" % BAR in text, "nvram_bytes": size,
-                "objection": "libvirt has saved its memory, which its disks lack: start it there, "
+                "objection": "the guest has a managed save image: start it on the source host, "
                              "and shut it down" if saved else "",
                 "unbar": "virsh edit %s, and delete the line with %s" % (self.guest, BAR)}
 
@@ -408,7 +408,7 @@ class Libvirt(Home):
             path = run("virsh", "-q", "-c", self.uri, "vol-path", "--pool", source.get("pool"),
                        "--vol", source.get("volume")).strip()
         if not path or not path.startswith("/"):
-            raise Refusal("a part of it is neither a file nor a device")
+            raise Refusal("part of the disk is neither a file nor a device")
         spec, below = spec_of(path, kind), element.find("backingStore")
         if below is not None and below.find("source") is not None:
             told = below.find("format")
@@ -439,21 +439,21 @@ class Libvirt(Home):
 
     def untracked(self, disk: Disk) -> str:
         if disk.name == "nvram" or disk.spec["driver"] != "qcow2":
-            return "only qcow2 disks keep a list of changes"
+            return "only qcow2 disks support change tracking"
         if not all(map(os.path.isfile, disk.files)) or "data-file" in disk.info["format-specific"]["data"]:
-            return "a part of it is no image file"
+            return "part of the disk is not an image file"
         if disk.info.get("snapshots"):
-            return "it holds snapshots, and a revert to one is not tracked"
+            return "it has internal snapshots, and reverting to one is not tracked"
         if not all(name.startswith(OURS) for name in self.checkpoints()):
-            return "the guest has checkpoints of a backup program"
+            return "the guest has checkpoints from a backup program"
         return ""
 
     def unfit_for_backup(self, disk: Disk) -> str:
         live = self.element(self.parse(self.virsh("dumpxml")), disk.name)
         if live is None or self.chain(live, "qcow2")["file"] != disk.spec["file"]:
-            return "the guest runs with another file than it will start with"
+            return "the running guest uses a different file than its definition names"
         if free_bytes(os.path.dirname(disk.files[0])) < 2 * min(disk.info["virtual-size"], RESERVE):
-            return "there is too little room beside it for a backup job"
+            return "its file system has too little free space for a backup job"
         return ""
 
     def private_directory(self) -> str:
@@ -494,11 +494,11 @@ class Libvirt(Home):
 
 
 class Proxmox(Home):
-    no_tracking = "Proxmox VE keeps no list of changes beyond a shutdown"
+    no_tracking = "Proxmox VE does not track changes across a shutdown"
 
     def __init__(self, guest: str) -> None:
         if not re.fullmatch(r"[1-9][0-9]*", guest):
-            raise Refusal("a guest of Proxmox VE is named by its number, which qm list shows")
+            raise Refusal("specify a Proxmox VE guest by its number, which qm list shows")
         self.guest = guest
 
     def is_off(self) -> bool:
@@ -512,7 +512,7 @@ class Proxmox(Home):
         return {"id": self.guest, "text": bar.sub("", text), "off": self.is_off(),
                 "barred": bool(bar.search(text)), "unbar": "qm unlock " + self.guest,
                 "windows": bool(re.search(r"^ostype: w", text, re.M)),
-                "objection": "its HA manager could start it: ha-manager remove vm:" + self.guest
+                "objection": "its HA manager could start it: run ha-manager remove vm:" + self.guest
                              if is_ha else ""}
 
     def bar(self) -> None:
@@ -560,11 +560,11 @@ class Vmdk:
 
 
 class Esxi(Home):
-    no_tracking = "ESXi tells changes only through its API"
+    no_tracking = "ESXi reports changes only through its API"
 
     def __init__(self, guest: str) -> None:
         if not guest.startswith("/") or not guest.endswith(".vmx"):
-            raise Refusal("a guest of ESXi is named by its file, as /vmfs/volumes/STORE/web1/web1.vmx")
+            raise Refusal("specify an ESXi guest by its file, such as /vmfs/volumes/STORE/web1/web1.vmx")
         self.guest = os.path.realpath(guest)
 
     def number(self) -> "str | None":
@@ -636,10 +636,10 @@ class Requests:
 
     def open_tracked(self, disk: Disk, since: "dict | None", last: bool) -> str:
         """Opens it if tracking serves. Returns why all is compared; "" if the changes are known."""
-        why, mark = "no earlier pass has begun to track its changes", None
+        why, mark = "no earlier pass started change tracking", None
         if since and since["lineage"] == disk.lineage() and \
                 since.get("rested") in (None, stamp(disk.files[0])):
-            why, mark = "its list of changes is lost, as after a crash", since["checkpoint"]
+            why, mark = "its change tracking data was lost, for example in a crash", since["checkpoint"]
         elif since:
             why = "its size or its files have changed in a way that is not tracked"
         if last or self.home.is_off():
@@ -672,7 +672,7 @@ class Requests:
         self.name, self.last, self.since = name, last, None
         if last:
             self.stamps.update((path, stamp(path)) for path in disk.files if os.path.isfile(path))
-        why = self.home.untracked(disk) if track else "--compare asks for that"
+        why = self.home.untracked(disk) if track else "--compare was specified"
         try:
             why = why or self.open_tracked(disk, since, last)
         except (OSError, Refusal) as error:
