@@ -548,7 +548,7 @@ bool import_convert_image(const struct import *import, const struct import_copy 
 		argv_add_all(&tool.words, "-n", "-t", "none", NULL);
 	image_add_words(&copy->image, &tool.words);
 	argv_addf(&tool.words, "%s/%s", directory, copy->file);
-	job_step(copy->image.size, "copying %s", copy->what);
+	job_step(copy->image.size, "copying %s", copy->what ?: copy->file);
 	r = subprocess_run(&tool);
 	if (progress.shown)
 		fprintf(stderr, "\r\033[K");

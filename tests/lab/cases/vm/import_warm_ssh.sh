@@ -9,6 +9,7 @@ name=warm-ssh source=qemu+ssh://root@old:2222/system from=n1
 # shellcheck source=/dev/null
 . "$lab_home/lib/old_home.sh"
 . "$lab_home/lib/backups.sh"
+. "$lab_home/lib/jobs.sh"
 top=a.qcow2
 no_job() { ! old_virsh backup-dumpxml; }
 no_reader() { ! old pgrep -f '^python3 -I -c|^qemu-nbd'; }
@@ -57,6 +58,23 @@ equal "the size in the plan" $((64 << 20)) "$(of_pass 0 size_bytes)"
 done_ test ! -e "$shared/.clusterd/warm/$name"
 pass --compare
 equal "checkpoints with --compare" "" "$(old_virsh checkpoint-list --name)"
+
+note "a pass is an operation, which can be cancelled, and which a hang-up does not end"
+for end in cancelled "done"; do
+	pass --abandon
+	stall --compare
+	job=$(newest_job)
+	until_true "it shows its progress" job_shows "^import $name n1 running copying"
+	if [[ $end == cancelled ]]; then
+		done_ ctl_on n2 operation cancel "$job"
+	else
+		lab exec n1 pkill -HUP -x 'ssh|clusterctl'
+	fi
+	touch "$scratch/go"
+	wait $stalled || true
+	until_true "it is $end" job_shows "n1 $end"
+	until_true "the reader has ended" no_reader
+done
 
 note "clusterctl is killed in a pass, beside which no other runs"
 old_write 0 'write -P 2 30M 2M'

@@ -8,6 +8,7 @@
 . "$lab_home/lib/backups.sh"
 . "$lab_home/lib/jobs.sh"
 watcher=n2
+has_copied() { find "$lab_dir/shared" -name cloned.xml | grep .; }
 turn_is() { ctl maintain status --json | field '"%(step)s %(waits_for)d" % d["maintenance"]["turns"][0]' | grep -x "$1"; }
 
 add_vault
@@ -21,13 +22,13 @@ has "the plan of a drain" "import of imported is running on n1" "$(ctl node drai
 finish_job
 done_ exists imported
 
-disturb_job '^clone cloned n1 running copying .* 100' vm clone source cloned --stopped
+disturb_job '^clone cloned n1 running copying vda.* 100' vm clone source cloned --stopped
 kill_daemon n1
 until_true "all are up" all_up
 done_ job_shows running
 lab exec n1 systemctl stop clusterd
 release_job
-until_true "the copies are complete while the daemon is away" test -d "$lab_dir/shared/cloned"
+until_true "the copies are complete while the daemon is away" has_copied
 lab exec n1 systemctl start clusterd
 done_ ctl_on n2 operation wait "$job"
 until_true "all are up" all_up
