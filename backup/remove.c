@@ -169,7 +169,7 @@ int backup_refuse_if_needed(const struct backup_point *other, const char *name, 
 			return backup_fail_at(why, r, path);
 		if (r == 0 && strncmp(header.backing, prefix, strlen(prefix)) == 0)
 			return backup_fail(why, -EBADMSG,
-					   "%s depends on %s, and its " BACKUP_RECORD " is damaged",
+					   "%s depends on %s, and has a damaged " BACKUP_RECORD,
 					   other->name, name);
 	}
 	return 0;

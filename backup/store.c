@@ -167,7 +167,7 @@ int backup_store_check_mounted(const char *store, struct buf *why)
 		return 0;
 	return backup_fail(why, -ENOENT,
 			   "nothing is mounted at %s on this node: mount the backup store or, if "
-			   "that is the right directory, run touch %s", store, mark);
+			   "that directory needs no mount, run touch %s", store, mark);
 }
 
 /* NFS and GFS2 show locks of fcntl() to all nodes. The file is never deleted. */

@@ -291,7 +291,7 @@ static void ask_vm_agent(struct agents *agents, uint64_t id, uint32_t deadline_m
 	/* A passing error is retried; these two would repeat for ever. */
 	if (error == -EMSGSIZE || error == -EBADMSG)
 		queue_failure(agents, id, AGENT_VM,
-			      "the request is too large for clusterd's vm agent: make the "
+			      "the request is too large for clusterd's vm agent: make the VM's "
 			      "definition smaller");
 	else
 		reply_expect(agents, id, AGENT_VM,

@@ -289,8 +289,8 @@ static int check_links(const struct bootstrap *genesis, char *ret_why, size_t si
 			if (!address || (family && (!first || ring_family(first) == family)))
 				continue;
 			snprintf(ret_why, size,
-				 "With --ring, Corosync needs IP addresses, all IPv4 or all IPv6 "
-				 "on each link, but %s has %s: specify another address with link=",
+				 "With --ring, Corosync needs IP addresses, and a link cannot mix "
+				 "IPv4 and IPv6, but %s has %s: specify another address with link=",
 				 genesis->nodes[i].name, address);
 			return -EINVAL;
 		}

@@ -224,16 +224,16 @@ bool force_new_cluster_tell_again(const struct forcing *forcing, FILE *out)
 	if (!forced)
 		return false;
 	fprintf(out,
-		"Cluster %s has already been forced, on %s by %s at %s%s.\n"
+		"Cluster %s has already been recovered, on %s by %s at %s%s.\n"
 		"Its uuid changed from %s to %s.\n"
-		"Forcing it again creates yet another cluster. Every node that has joined since "
-		"must join again,\n"
-		"without its cluster.db. All nodes are checked again for VMs that do not run here. "
-		"Changes on other\n"
-		"nodes that this node has not seen are lost. Forcing does not help if the cluster "
-		"is only waiting\n"
-		"for VMs or nodes: clusterctl status shows what it is waiting for, and what to "
-		"do.\n\n",
+		"Recovering it again would create yet another cluster. Every node that has joined "
+		"since would\n"
+		"have to join again, without its cluster.db. All nodes would be checked again for "
+		"VMs that do not\n"
+		"run here. Changes on other nodes that this node has not seen would be lost. "
+		"Another recovery does\n"
+		"not help if the cluster is only waiting for VMs or nodes:\n"
+		"clusterctl status shows what it is waiting for, and what to do.\n\n",
 		cluster->name, node_name(state, forced->node), forced->who,
 		format_time(time, forced->time_ms), forced->restore ? ", from a backup" : "",
 		forced->before, cluster->uuid);
@@ -298,10 +298,11 @@ void force_new_cluster_tell(const struct forcing *forcing, uint64_t wall_ms, con
 		"progress, and the\n"
 		"known state of nodes and devices. Running VMs keep running, and are taken over "
 		"where they are found.\n"
-		"Any other VM is started once each node above has joined and checked for it, or is "
-		"reported off by\n"
-		"its fence device, or once you confirm that the VM is off (clusterctl vm accept "
-		"--not-running).\n\n"
+		"Any other VM waits until each node above has either joined and checked for that "
+		"VM, or been\n"
+		"reported off by its fence device. To start a VM sooner, confirm that it is not "
+		"running anywhere\n"
+		"(clusterctl vm accept --not-running).\n\n"
 		"Only do this if you cannot bring back a majority of the voters. First make sure "
 		"that all other\n"
 		"nodes are off, or that clusterd is stopped on them and will not start. "

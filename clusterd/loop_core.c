@@ -84,7 +84,7 @@ static int load_core(struct loop *loop, uint32_t node, char *why, size_t size)
 	error = store_load(loop->store, loop->core);
 	if (error == -EPROTO)
 		snprintf(why, size, "The store %s/cluster.db contains data that a newer clusterd "
-			 "wrote after the cluster's feature level was raised: reinstall that "
+			 "wrote after the cluster's feature level was raised: reinstall the newer "
 			 "version",
 			 loop->conf->state_dir);
 	else if (error != -EBADMSG)

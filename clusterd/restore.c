@@ -151,7 +151,7 @@ static int check_place(struct nodes *nodes, const struct restore_here *here, cha
 			 "--as NODE; the backup's nodes are %s", nodes->made_on, list);
 	else if (!nodes->here[0])
 		snprintf(ret_why, size, "This node's Corosync id is %" PRIu32 ", which is not in "
-			 "the backup: restore it on one of its nodes, or set the nodeid in "
+			 "the backup: restore the backup on one of its nodes, or set the nodeid in "
 			 "corosync.conf; the backup's nodes are %s", here->node, list);
 	else if (nodes->as)
 		snprintf(ret_why, size, "This node's Corosync id is %" PRIu32 ", but %s has id "

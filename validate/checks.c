@@ -37,8 +37,8 @@ const struct check checks[] = {
 		.title = "the watchdog is armed on nodes that use self-fencing",
 		.why = "With fence.self, the other nodes rely on the watchdog to reset an "
 		       "unreachable node in time.",
-		.remedy = "Make sure that clusterd-watchdog runs on that node and on all voters, "
-			  "and that the voters are up: with three voters, no watchdog is armed "
+		.remedy = "Make sure that all voters are up, and that clusterd-watchdog runs on "
+			  "them and on the reported node. With three voters, no watchdog is armed "
 			  "while one voter is missing (clusterctl-fence(8), SELF-FENCING).",
 		.judge = judge_trouble, .finding = "watchdog", .level = CHECK_FAIL,
 		.of_hosts = true,
@@ -122,7 +122,8 @@ const struct check checks[] = {
 	{
 		.id = "system.security",
 		.title = "guests are confined in the same way everywhere",
-		.why = "A VM may start on one node but be denied access to its disks on another.",
+		.why = "Otherwise a VM may start on one node but be denied access to its disks on "
+		       "another.",
 		.remedy = "Use the same security module, SELinux or AppArmor, in the same mode on "
 			  "all nodes.",
 		.judge = judge_same, .finding = "security", .level = CHECK_WARN,
@@ -147,8 +148,8 @@ const struct check checks[] = {
 		.title = "the CPUs support nested paging (EPT, NPT)",
 		.why = "Without nested paging, memory access in guests is several times as "
 		       "expensive.",
-		.remedy = "Enable it in the firmware, and make sure that kvm_intel or kvm_amd is "
-			  "not loaded with ept=0 or npt=0.",
+		.remedy = "Enable nested paging in the firmware, and make sure that kvm_intel is "
+			  "not loaded with ept=0, nor kvm_amd with npt=0.",
 		.judge = judge_trouble, .finding = "slat", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
@@ -171,14 +172,16 @@ const struct check checks[] = {
 	{
 		.id = "inventory.firmware",
 		.title = "machines of the same model have the same firmware",
-		.why = "Faults that only one node has are the hardest to find.",
+		.why = "Different firmware can cause faults on a single node, which are hard to "
+		       "diagnose.",
 		.remedy = "Update all of them to the vendor's latest firmware.",
 		.judge = judge_same, .finding = "firmware", .level = CHECK_WARN,
 	},
 	{
 		.id = "inventory.kernel",
 		.title = "the nodes run the same kernel",
-		.why = "Faults that only one node has are the hardest to find.",
+		.why = "Different firmware can cause faults on a single node, which are hard to "
+		       "diagnose.",
 		.remedy = "Drain, upgrade and reboot the outdated nodes, one at a time.",
 		.judge = judge_same, .finding = "kernel", .level = CHECK_WARN,
 	},
@@ -210,8 +213,8 @@ const struct check checks[] = {
 		.why = "Otherwise the destination may reject a migrating VM, or deny it access to "
 		       "its disks.",
 		.remedy = "Make these lines of /etc/libvirt/qemu.conf the same on all nodes "
-			  "(default means that the line is absent), and restart libvirtd; VMs keep "
-			  "running.",
+			  "('default' means that the line is absent), and restart libvirtd; VMs "
+			  "keep running.",
 		.judge = judge_same, .finding = "libvirt-setting", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
@@ -229,9 +232,9 @@ const struct check checks[] = {
 		.title = "libvirt can tell the nodes apart",
 		.why = "libvirt refuses to migrate a VM between hosts with the same UUID, and some "
 		       "vendors give all their machines the same one.",
-		.remedy = "On each of these nodes, set host_uuid = \"…\" to the output of uuidgen "
-			  "in /etc/libvirt/libvirtd.conf (or virtqemud.conf if you use virtqemud), "
-			  "and restart that daemon.",
+		.remedy = "On each of these nodes, run uuidgen to get a new UUID. Enter it as "
+			  "host_uuid = \"…\" in /etc/libvirt/libvirtd.conf and restart libvirtd. "
+			  "If you use virtqemud, edit virtqemud.conf and restart virtqemud.",
 		.judge = judge_distinct, .finding = "host-uuid", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
@@ -259,8 +262,8 @@ const struct check checks[] = {
 	{
 		.id = "inventory.guest-firmware",
 		.title = "the nodes have the same UEFI firmware files for guests",
-		.why = "A VM can only start on or migrate to nodes that have the firmware file it "
-		       "booted with.",
+		.why = "A VM needs the firmware file that it booted with, so it cannot start on or "
+		       "migrate to a node that lacks the file.",
 		.remedy = "Install the same version of ovmf on all nodes.",
 		.judge = judge_set, .finding = "guest-firmware", .level = CHECK_WARN,
 		.of_hosts = true,
@@ -269,15 +272,16 @@ const struct check checks[] = {
 		.id = "inventory.vm-firmware",
 		.title = "each node has the firmware files of the VMs that it may have to run",
 		.why = "A VM does not start if its <loader> or <nvram template> file is missing.",
-		.remedy = "Install the package that provides the file on that node, or copy the "
-			  "file.",
+		.remedy = "On that node, install the package that provides the file, or copy the "
+			  "file from another node.",
 		.judge = judge_trouble, .finding = "vm-firmware", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
 	{
 		.id = "inventory.adapters",
 		.title = "adapters of the same kind have the same firmware",
-		.why = "Network and storage faults that only one node has are the hardest to find.",
+		.why = "Different firmware can cause network and storage faults on a single node, "
+		       "which are hard to diagnose.",
 		.remedy = "Update all of them to the vendor's latest firmware.",
 		.judge = judge_same, .finding = "adapter", .level = CHECK_WARN,
 	},
@@ -293,7 +297,7 @@ const struct check checks[] = {
 	{
 		.id = "inventory.memory",
 		.title = "memory",
-		.why = "The VMs of a large node may not fit on the other nodes; clusterctl "
+		.why = "If a large node fails, its VMs may not fit on the other nodes; clusterctl "
 		       "headroom shows whether they do.",
 		.remedy = "",
 		.judge = judge_same, .finding = "memory", .level = CHECK_PASS, .unit = " MiB",
@@ -335,7 +339,7 @@ const struct check checks[] = {
 		.id = "cpu.addresses",
 		.title = "how much memory the CPUs can address",
 		.why = "VMs get the smallest address width of all nodes, so that they can migrate "
-		       "to any node; 40 bits address 1 TiB.",
+		       "to any node. The width limits a VM's memory: 40 bits can address 1 TiB.",
 		.remedy = "",
 		.judge = judge_same, .finding = "cpu-addresses", .level = CHECK_PASS,
 		.unit = " bits", .of_hosts = true,
@@ -370,8 +374,8 @@ const struct check checks[] = {
 	{
 		.id = "fencing.answer",
 		.title = "each node's fence devices respond to two other nodes",
-		.why = "The VMs of a lost node start elsewhere only after the node is proven to be "
-		       "off.",
+		.why = "The VMs of a lost node start elsewhere only after the node is confirmed to "
+		       "be powered off.",
 		.remedy = "Run clusterctl fence test DEVICE NODE for details, and make sure that "
 			  "all nodes can reach the device's address.",
 		.judge = judge_trouble, .finding = "fence", .level = CHECK_FAIL, .of_hosts = true,
@@ -381,8 +385,9 @@ const struct check checks[] = {
 		.title = "the fence devices match their nodes, as far as the nodes can detect",
 		.why = "Otherwise, when the node is lost, its device powers off a healthy machine "
 		       "and the lost node is not fenced.",
-		.remedy = "Give each node its own BMC or virtual machine: clusterctl fence set "
-			  "DEVICE ip=ADDRESS, or --node NODE=PLUG.",
+		.remedy = "Point each node's fence device at that node's own BMC or virtual "
+			  "machine: run clusterctl fence set DEVICE with ip=ADDRESS or --node "
+			  "NODE=PLUG.",
 		.judge = judge_trouble, .finding = "fence-owner", .level = CHECK_FAIL,
 		.of_hosts = true,
 	},
@@ -401,9 +406,9 @@ const struct check checks[] = {
 		.title = "there are two ways to prove that a node is off",
 		.why = "A BMC loses power together with its machine, and then cannot confirm that "
 		       "the machine is off.",
-		.remedy = "Give each node two of these: its BMC, a switched power strip "
-			  "(clusterctl fence add), and with three voters its own watchdog "
-			  "(fence.self=yes).",
+		.remedy = "Give each node two of these fencing methods: its BMC, a switched power "
+			  "strip (clusterctl fence add), or its own watchdog (fence.self=yes, "
+			  "which needs three voters).",
 		.judge = judge_proofs, .finding = "proof",
 	},
 
@@ -556,8 +561,8 @@ const struct check checks[] = {
 	{
 		.id = "storage.owners",
 		.title = "each node can own a volume (tested with --move-owners)",
-		.why = "When the owner fails, another node has to cut it off, and VMs wait until "
-		       "it has.",
+		.why = "When a volume's owner fails, VMs wait until another node has cut the "
+		       "failed node off from the volume.",
 		.remedy = "Look for the cause in clusterctl volume show VOLUME, and in the "
 			  "clusterd journal on that node.",
 		.judge = judge_trouble, .finding = "owner", .level = CHECK_FAIL, .of_hosts = true,
@@ -566,17 +571,19 @@ const struct check checks[] = {
 		.id = "storage.owners-late",
 		.title = "writes take less than half a second while the owner changes",
 		.why = "VMs stall for as long as a write takes.",
-		.remedy = "If storage.slow also warns, the array or the storage network is "
-			  "generally busy; otherwise repeat the test.",
+		.remedy = "If the check storage.slow also warns, the array or the storage network "
+			  "is generally busy; otherwise repeat the test.",
 		.judge = judge_most, .finding = "owner-late", .unit = " slow writes", .warn = 1,
 		.of_hosts = true,
 	},
 	{
 		.id = "storage.untried",
 		.title = "no requested test was skipped",
-		.why = "What holds for two nodes, or for one volume, may not hold for the others.",
-		.remedy = "Fix the reported problem and repeat the test. For a LUN, the remaining "
-			  "pairs of nodes were skipped too.",
+		.why = "A test that passes for two nodes, or for one volume, may still fail for "
+		       "the others.",
+		.remedy = "Fix the reported problem and repeat the test. If the test of a LUN was "
+			  "skipped for one pair of nodes, it was also skipped for the remaining "
+			  "pairs.",
 		.judge = judge_trouble, .finding = "untried", .level = CHECK_WARN,
 		.of_hosts = true,
 	},
@@ -610,15 +617,21 @@ const struct check checks[] = {
 		.id = "network.latency",
 		.title = "network latency is far below the token timeout",
 		.why = "A node is lost when the Corosync token does not arrive in time.",
-		.remedy = "Find out what keeps the network busy, or raise token in corosync.conf.",
+		.remedy = "Find out what keeps the network busy. If clusterd generates "
+			  "corosync.conf, do not edit it: a longer token timeout can only be "
+			  "chosen when the cluster is created (clusterctl create --profile TIME). "
+			  "If you maintain the file yourself, increase totem.token on all nodes.",
 		.judge = judge_latency, .finding = "latency", .warn = 10,
 	},
 	{
 		.id = "network.gaps",
 		.title = "no message is delayed by half the token timeout or more",
 		.why = "After two such delays in a row, a healthy node counts as lost.",
-		.remedy = "Find out what keeps the network or that node busy, or raise token in "
-			  "corosync.conf.",
+		.remedy = "Find out what keeps the network or that node busy. If clusterd "
+			  "generates corosync.conf, do not edit it: a longer token timeout can "
+			  "only be chosen when the cluster is created (clusterctl create --profile "
+			  "TIME). If you maintain the file yourself, increase totem.token on all "
+			  "nodes.",
 		.judge = judge_gap, .finding = "gap", .warn = 2,
 	},
 	{
@@ -654,8 +667,8 @@ const struct check checks[] = {
 		.title = "the nodes have the same bridges",
 		.why = "A VM that is connected to a bridge can only run on nodes that have that "
 		       "bridge.",
-		.remedy = "Create the missing bridges, or restrict the VMs to suitable nodes with "
-			  "the owners setting.",
+		.remedy = "Create the missing bridges, or restrict each VM to suitable nodes with "
+			  "clusterctl vm set NAME owners=NODES.",
 		.judge = judge_set, .finding = "bridges", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{
@@ -672,8 +685,8 @@ const struct check checks[] = {
 		.title = "bridges with the same name have the same MTU and VLAN",
 		.why = "Otherwise a migrated VM ends up in a different network, or its large "
 		       "packets are dropped.",
-		.remedy = "Configure the bridge as on the other nodes; bridge link and ip -d link "
-			  "show the configuration.",
+		.remedy = "Configure the bridge as on the other nodes. To compare them, run "
+			  "'bridge link' and 'ip -d link'.",
 		.judge = judge_same, .finding = "bridge", .level = CHECK_WARN, .of_hosts = true,
 	},
 	{

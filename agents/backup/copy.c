@@ -182,7 +182,8 @@ static const struct backup_disk *find_parent(struct drafting *drafting,
 		return chain.n < BACKUP_CHAIN_MAX ? before : NULL;
 	backup_work_remark(drafting->work,
 			   "disk %s was copied in full, because it is damaged in restore point %s "
-			   "or in one that it depends on", disk->target, last->name);
+			   "or in an earlier restore point of that chain",
+			   disk->target, last->name);
 	return NULL;
 }
 
@@ -407,8 +408,8 @@ static void point_out_loss(struct backup_work *work, const struct backup_catalog
 	if (!slash || backup_catalogue_find(catalogue, slash + 1) ||
 	    (newest && newest->at_ms >= last->at_ms))
 		return;
-	backup_work_remark(work, "%s %s no longer in %s: find out who deleted %s, unless the VM "
-			   "used a different backup store at the time", slash + 1,
+	backup_work_remark(work, "%s %s no longer in %s: if the VM's backup store has not been "
+			   "changed since then, find out who deleted %s", slash + 1,
 			   catalogue->n ? "is" : "and all earlier restore points are",
 			   work->order->path, catalogue->n ? "it" : "them");
 }

@@ -373,7 +373,7 @@ static void judge_off(struct agent_call *agent_call, enum said off, const char *
 		text = say_both_failed(off_text, status_text);
 	else if (status == SAID_OFF && !proves)
 		text = mem_printf("the off command failed (%s); the status is off, but %s also "
-				  "reports that for an unknown machine",
+				  "reports off for an unknown machine",
 				  off_text, agent_call->call->agent);
 	else if (status == SAID_OFF && off == SAID_DONE)
 		text = mem_strdup(agent_call->was_off ? "off" : "power cut, verified by status");
@@ -513,7 +513,7 @@ static void do_one(struct agent_call *agent_call, const char *action)
 		return;
 	}
 	if (said == SAID_OFF && !agent_call->bare)
-		why = mem_printf("the status is off, but %s also reports that for an unknown "
+		why = mem_printf("the status is off, but %s also reports off for an unknown "
 				 "machine",
 				 agent_call->call->agent);
 	text = mem_printf("the %s command failed (%s)", action, why);

@@ -26,8 +26,8 @@ static const struct {
 	{ "fence_evacuate", "only queries OpenStack, and does not control power" },
 	{ "fence_sbd", "only leaves a message, which a hung node does not read" },
 	{ "fence_skalar", "reports a machine as off if its host does not respond" },
-	{ "fence_zvm", "reports a machine as off if it cannot find it" },
-	{ "fence_zvmip", "reports a machine as off if it cannot find it" },
+	{ "fence_zvm", "reports a machine as off if it cannot find that machine" },
+	{ "fence_zvmip", "reports a machine as off if it cannot find that machine" },
 };
 
 /* Which actions the metadata name. */

@@ -139,7 +139,7 @@ static int hook_ask_permission(const char *operation, const char *question, cons
 	if (guest.marked && is_over(dir))
 		return hook_refuse(
 			"this node was cut off from the other nodes, which may have started this "
-			"VM elsewhere: it can start here again once contact is restored");
+			"VM elsewhere: the VM can start here again once contact is restored");
 	q.uuid = guest.uuid;
 	q.marked = guest.marked;
 	announced = hook_announces(operation) ? NULL : hook_announced(dir, &guest);

@@ -140,7 +140,8 @@ static char *curl_problem(const struct run_result *result)
 		[7] = "cannot connect to the server",
 		[35] = "the TLS handshake failed",
 		[52] = "the server closed the connection without a reply",
-		[60] = "the server's certificate is not trusted; see ca=",
+		[60] = "the server's certificate is not trusted; specify its CA certificate with "
+		       "ca=",
 		[77] = "the file given in ca= cannot be read",
 	};
 	uint64_t code = 0;

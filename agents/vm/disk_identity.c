@@ -93,8 +93,9 @@ static int disk_identity_verify(const char *dir, const char *root, const char *u
 	else
 		snprintf(ret_why, why_size,
 			 "disk %s (%.200s) was %.200s when the VM last ran here, and is now "
-			 "missing or cannot be identified: connect that disk, and use that name in "
-			 "the definition (clusterctl vm edit)", disk->target, disk->source, before);
+			 "missing or cannot be identified: connect that disk, and use the latter "
+			 "name in the VM's definition (clusterctl vm edit)",
+			 disk->target, disk->source, before);
 	return -ESTALE;
 }
 

@@ -55,7 +55,8 @@ static void cancel_upset_move_locked(struct guest *guest, bool has_panicked)
 	guest->move.has_panicked = has_panicked;
 	guest->move.upset = has_panicked ? "the guest crashed during the migration"
 					 : "the guest went to sleep during the migration: try "
-					   "again, which wakes it, and disable sleep in the guest";
+					   "again (this wakes the guest), and disable sleep in the "
+					   "guest";
 	atomic_store(&guest->cancel, true);
 }
 

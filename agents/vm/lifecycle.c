@@ -123,8 +123,8 @@ static int read_start_chain(const Wire__DomStart *start, virConnectPtr conn, str
 	    chain_has_only_gained(list, ret->n, start->last_chain))
 		return 1;
 	snprintf(ret_why, why_size,
-		 "the disks' backing files have changed since the VM last ran; starting it might "
-		 "destroy newer data");
+		 "the disks' backing files have changed since the VM last ran; starting the VM "
+		 "might destroy newer data");
 	return 0;
 }
 

@@ -128,7 +128,7 @@ bool guest_may_write_disks(struct request *request, struct libvirt_connection *l
 	    libvirt_activates_disks(conn, uuid))
 		return true;
 	outcome_set(ret_refusal, OUTCOME_REFUSED,
-		    "%s, and has not run since: QEMU cannot write to its disks until it does; "
+		    "%s, and has not run since: QEMU cannot write to its disks until the VM runs; "
 		    "resume it first: clusterctl vm resume %s",
 		    why_inactive(guest_state), request->body->domain->name);
 	return false;

@@ -94,7 +94,7 @@ static void estimate_describe(const char *name, const struct forecast_input *inp
 		break;
 	case FORECAST_PAUSE_TOO_LONG:
 		snprintf(ret_text, size,
-			 "the migration needs a pause of %s, more than downtime allows (%s): %s; "
+			 "the migration needs a pause of %s, more than downtime= allows (%s): %s; "
 			 "raise the limit (clusterctl vm set %s downtime=%" PRIu64 "s), or save "
 			 "and restore the VM (vm migrate --quick)",
 			 pause, text_format_ms(limit, input->blackout_ms),
@@ -270,11 +270,12 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 			  copy_method_choose(&means, input.memory, &ahead), course, sizeof(course));
 	buf_printf(text, "%s", course);
 	if (may_postcopy && !is_hopeless)
-		buf_printf(text, "; if that does not converge, post-copy is used, during which a "
-			   "failure of either node restarts the VM");
+		buf_printf(text, "; if that does not converge, post-copy will be used, during "
+			   "which a failure of either node restarts the VM");
 	if (is_limited)
-		buf_printf(text, "; the migration is cancelled before it has sent %d GiB, because "
-			   "the destination's clusterd is older than 0.2.0",
+		buf_printf(text, "; if it is too large, the migration will be cancelled before it "
+			   "has sent %d GiB, because the destination's clusterd is older than "
+			   "0.2.0",
 			   TLS_POLICY_LIMIT_GIB);
 	if (!input.dirtied_n)
 		buf_printf(text, "; the rate at which the guest changes its memory could not be "

@@ -108,14 +108,16 @@ int overlay_check(const char *name, const Wire__Disk *disk, const char *path, ch
 		return 0;
 	if (!name) {
 		snprintf(ret_why, why_size,
-			 "%.200s has a newer overlay, %.200s, which any write to the base image "
-			 "would damage: add the overlay instead, or remove it if it is not needed",
+			 "%.200s has a newer overlay, %.200s, and writing to the base image would "
+			 "damage that overlay: add the overlay instead, or remove it if it is not "
+			 "needed",
 			 disk->source, newer);
 		return -ESTALE;
 	}
 	snprintf(ret_why, why_size,
-		 "disk %s (%.200s) has a newer overlay, %.200s, such as a snapshot leaves behind, "
+		 "disk %s (%.200s) has a newer overlay, %.200s, such as one left by a snapshot, "
 		 "with the guest's latest data; to start from the overlay, use that file in the "
-		 "definition (clusterctl vm edit %s)", disk->target, disk->source, newer, name);
+		 "VM's definition (clusterctl vm edit %s)",
+		 disk->target, disk->source, newer, name);
 	return -ESTALE;
 }

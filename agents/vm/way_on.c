@@ -120,7 +120,8 @@ static bool way_is_clear_of(const struct request *request, virConnectPtr conn,
 		 way_holds_deleted(conn, request->guest->uuid, item->name))
 		outcome_set(ret, OUTCOME_UNFIT,
 			    "disk %s (%.300s) was deleted or replaced, and only the running guest "
-			    "still has the data: copy the data out of the guest before you stop it",
+			    "still has the data: copy the data out of the guest before you stop "
+			    "the VM",
 			    item->target, item->name);
 	else if (lacks < 0)
 		outcome_set(ret, OUTCOME_FAILED,

@@ -88,8 +88,8 @@ static int check_source(const struct peer_visit *visit, const char *vm_path, str
 		if (strcmp(replica.key, visit->site->partners[i].key) == 0)
 			return backup_fail(why, -EPERM,
 					   "the other site receives this VM from another peer: if "
-					   "it no longer does, delete %s/" BACKUP_REPLICA_FILE " "
-					   "there", vm_path);
+					   "that peer no longer sends it, delete "
+					   "%s/" BACKUP_REPLICA_FILE " at the other site", vm_path);
 	return 0;
 }
 

@@ -312,7 +312,7 @@ static int take_point(struct receipt *receipt, struct buf *why)
 		return backup_fail(why, -EEXIST,
 				   "the peer's backup store already has %s, but never received it: "
 				   "if both sites use the same store, give each its own; if you "
-				   "copied it there, create a new backup", receipt->name);
+				   "copied that backup there, create a new backup", receipt->name);
 	if (is_there && backup_point_seems_good(there))
 		return note_replica(receipt, why);
 	if (lstat(path, &(struct stat){ 0 }) == 0)

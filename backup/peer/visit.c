@@ -63,7 +63,7 @@ static bool welcome(struct peer_visit *visit)
 	if (i == site->n_partners) {
 		answer = peer_refusal(site->handler ? "the peer does not know this cluster: run "
 						      "clusterctl peer token here, then run the "
-						      "command that it prints on the peer"
+						      "printed command on the peer"
 						    : "the vault does not accept this cluster: run "
 						      "clusterd-vault setup --accept there");
 		json_object_set_new(answer, "stranger", json_true());

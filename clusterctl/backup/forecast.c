@@ -58,8 +58,8 @@ static void say_unkept(const json_t *vm, const struct argv *names, bool is_plan)
 	_cleanup_(freep) char *text = backup_names_text(names);
 	bool has_peers = json_array_size(json_object_get(json_object_get(vm, "site"), "replicas"));
 
-	ctl_say("After this backup of %s, backup_keep=%s %s remove these restore points%s%s: %s. "
-		"To keep more, run clusterctl vm set %s backup_keep=...",
+	ctl_say("After this backup of %s, the retention rule backup_keep=%s %s remove these "
+		"restore points%s%s: %s. To keep more, run clusterctl vm set %s backup_keep=...",
 		field_text(vm, "name"), field_text(json_object_get(vm, "backup"), "keep"),
 		is_plan ? "would" : "will", has_peers ? ", unless a peer still needs them" : "",
 		field_true(vm, "pending_restart")

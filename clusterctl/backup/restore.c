@@ -281,8 +281,9 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 		show_time(time, (json_int_t)point->at_ms));
 	if (backup_point_is_partial(point))
 		ctl_say("Warning: this restore point lacks a disk, because a pending edit removed "
-			"or replaced that disk, or the guest ejected it. clusterctl vm backup list "
-			"%s shows which restore points are not partial.", restore->found.name);
+			"or replaced that disk, or the guest ejected it. To find a restore point "
+			"that is not partial, run clusterctl vm backup list %s",
+			restore->found.name);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		if (!target || strcmp(point->disks[i].target, target) == 0)
 			r = take_disk(restore, &point->disks[i], &why);

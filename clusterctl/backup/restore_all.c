@@ -260,8 +260,8 @@ static const char *why_left_out(const struct campaign *campaign, const struct st
 		return "it may belong to another cluster that uses this backup store; to restore "
 		       "it, run vm backup restore NAME";
 	if (campaign->restored_ms && ms > campaign->restored_ms)
-		return "it was backed up after this cluster was restored: either it has since been "
-		       "removed, or another cluster is running it";
+		return "it was backed up after this cluster was restored: either the VM has since "
+		       "been removed, or another cluster is running it";
 	if (ms && ms < campaign->records_ms)
 		return "it was removed from the cluster; to restore it, run vm backup restore NAME";
 	if (has_later_namesake(&campaign->stored, vm))

@@ -18,7 +18,8 @@
 #include "process/clock.h"
 
 const char restore_old_guest[] =
-	"The guest's clock, and its machine password in a Windows domain, may be out of date.";
+	"The guest's clock may be out of date, as may its machine password if it is in a Windows "
+	"domain.";
 
 /* ---- where to ---- */
 
@@ -111,8 +112,8 @@ static const json_t *volume_with_files(const struct import *import, const char *
 		if (volume_takes_files(volume))
 			return volume;
 	*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-				    "%s in a file, but no volume can hold files: add one that can "
-				    "(dir:, nfs: or a LUN with GFS2)", needs_file);
+				    "%s in a file, but no volume can hold files: add a dir:, nfs: "
+				    "or GFS2 volume", needs_file);
 	return NULL;
 }
 
@@ -289,9 +290,9 @@ bool restore_give_up(struct restore *restore, int exit)
 	}
 	for (size_t i = 0; i < restore->files_n; i++)
 		if (restore->files[i].has_landed)
-			ctl_say("%s was kept, because the cluster may be using it. If clusterctl "
-				"vm disk list shows the old disks or none, delete it and repeat "
-				"the command.",
+			ctl_say("%s was kept, because the cluster may be using it. Check with "
+				"clusterctl vm disk list: if the VM has its old disks or no disks, "
+				"delete this file and repeat the command.",
 				restore->files[i].path);
 	return false;
 }

@@ -110,8 +110,8 @@ static bool find_vm(struct in_place *place, struct ctl_error *ret_error)
 	if (import->name)
 		return ask_resting_vm(import->ctl, import->name, &place->vm, ret_error);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "the cluster has no VM with UUID %s, the UUID of %s in the "
-				    "backup: omit --in-place to recreate the VM",
+				    "the cluster has no VM with UUID %s (the UUID that %s has in "
+				    "the backup): omit --in-place to recreate the VM",
 				    restore->found.point->uuid,
 				    restore->found.name);
 	return false;
@@ -202,8 +202,9 @@ static bool aim_at_own_disk(struct in_place *place, struct restore_file *file,
 		if (*then->source && !point->from[0])
 			add_note(place,
 				 json_sprintf("Disk %s was %s at the time of the backup, and is "
-					      "now %s. If that is a different disk, use --disk %s "
-					      "--to FILE instead.",
+					      "now %s. If these are two different disks, restore "
+					      "the old one to a file instead: use --disk %s --to "
+					      "FILE.",
 					      then->target, then->source,
 					      field_text(there, "source"), then->target));
 		return true;
@@ -213,7 +214,8 @@ static bool aim_at_own_disk(struct in_place *place, struct restore_file *file,
 	if (!target) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "%s is now a different disk, and no other disk target "
-					    "is free: use --disk %s --to FILE",
+					    "is free: restore the old disk to a file with --disk "
+					    "%s --to FILE",
 					    then->target, then->target);
 		return false;
 	}
@@ -370,8 +372,8 @@ static json_t *in_place_steps(const struct in_place *place)
 
 	json_array_append_new(steps,
 			      json_sprintf("%s will be rolled back to %s (%s%s), and will no "
-					   "longer see the data written there since. The old "
-					   "images are kept.",
+					   "longer see the data written after that time. The old "
+					   "images will be kept.",
 					   restore->import.name,
 					   show_time(time, (json_int_t)restore->found.point->at_ms),
 					   restore->disks_n == 1 ? restore->files[0].copy.what
@@ -381,7 +383,7 @@ static json_t *in_place_steps(const struct in_place *place)
 	json_array_foreach(present_disks(place), i, disk)
 		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&
 		    !restore_disk(restore, field_text(disk, "target")))
-			json_array_append_new(steps, json_sprintf("Disk %s is left unchanged.",
+			json_array_append_new(steps, json_sprintf("Disk %s will be left unchanged.",
 								  field_text(disk, "target")));
 	json_array_append_new(steps, json_string(restore_old_guest));
 	return steps;

@@ -56,7 +56,8 @@ static bool choose_name(struct restore *restore, struct ctl_error *ret_error)
 	if (itself && !is_copy(restore)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
 					    "%s already exists: use --as NAME to restore it as a "
-					    "second VM, or use --in-place", itself);
+					    "second VM, or use --in-place to replace its disks",
+					    itself);
 		return false;
 	}
 	if (!text_valid_name(name, WIRE_NAME_MAX)) {
@@ -241,9 +242,9 @@ bool restore_offer_trust(const struct restore *restore, struct ctl_error *error)
 	if (!restore->is_of_peer || strcmp(error->code, "invalid") != 0)
 		return false;
 	longer = ctl_error_make(error->exit, "invalid",
-				"%s. If you trust its definition, restore it as a separate VM by "
-				"running this at the receiving site: clusterctl vm backup restore "
-				"%s %s --from %s --volume %s --as NAME --trust",
+				"%s. If you trust the VM's definition, you can restore a separate "
+				"VM from it by running this at the receiving site: clusterctl vm "
+				"backup restore %s %s --from %s --volume %s --as NAME --trust",
 				error->text, point->uuid, point->name,
 				cli_value(restore->import.call, "from"),
 				cli_value(restore->import.call, "volume"));
@@ -275,7 +276,8 @@ static bool admit_definition(struct restore *restore, const char *variables, con
 		return restore_offer_trust(restore, ret_error);
 	if (domain_has_open_screen(restore->import.xml))
 		ctl_say("Warning: the VM's display listens on a port without a password, because "
-			"restore points do not store it: set one with clusterctl vm edit %s",
+			"restore points do not store display passwords: set one with clusterctl vm "
+			"edit %s",
 			restore->import.name);
 	else if (strstr(restore->import.xml, "<graphics") &&
 		 !strstr(restore->import.xml, " passwd="))
@@ -355,9 +357,10 @@ static void say_addresses(const struct restore *restore)
 	if (!is_copy(restore) || seed_is_asked(&restore->import.seed))
 		return;
 	if (restore->seed && strstr(restore->import.xml, "<interface"))
-		ctl_say("The guest has the same host name as %s, and may have no network: "
-			"cloud-init ties IP addresses to MAC addresses, which have changed. To "
-			"give it its own name and addresses, restore it with --cloud-init ip=...",
+		ctl_say("The guest has the same host name as %s. It may have no network, because "
+			"its MAC addresses have changed and cloud-init ties IP addresses to them. "
+			"To give the guest its own name and addresses, restore it with "
+			"--cloud-init ip=...",
 			restore->found.name);
 	else
 		ctl_say("The guest has the same host name and IP addresses as %s.",

@@ -87,8 +87,9 @@ static bool disks_are_lost(const json_t *vm, struct ctl_error *ret_error)
 			return true;
 		if (strcmp(left, field_text(disk, "source")) != 0)
 			buf_printf(&merged,
-				   ". Its definition refers to %s, which no longer exists: before "
-				   "starting the VM, use vm edit to point %s to the image %s",
+				   ". The VM's definition refers to %s, which no longer exists: "
+				   "before starting the VM, use vm edit to point %s to the image "
+				   "%s",
 				   field_text(disk, "source"),
 				   field_text(disk, "target"), left);
 		has_any = true;
@@ -114,9 +115,9 @@ bool restore_old_cluster_has_ended(const json_t *vm, const struct backup_point *
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 				    "%s was backed up after this cluster was restored at %s, so "
-				    "another cluster is running it: power that cluster off. After "
-				    "that, or if a clock was wrong, specify the restore point: "
-				    "clusterctl vm backup restore %s %s",
+				    "another cluster is running it, unless a clock was wrong. Make "
+				    "sure that the other cluster is powered off, then specify the "
+				    "restore point: clusterctl vm backup restore %s %s",
 				    field_text(vm, "name"),
 				    show_time(time, field_number(vm, "since_ms")),
 				    field_text(vm, "name"), point->name);
@@ -161,7 +162,7 @@ static void name_leftovers(const struct restore *restore, const struct restore_f
 		if (access(path, F_OK) < 0)
 			return;
 		ctl_say("Warning: an interrupted restore left %s behind: delete it once %s is "
-			"restored, or now if the volume is low on free space",
+			"restored. If the volume is low on free space, you can delete it now",
 			path, restore->import.name);
 	}
 }

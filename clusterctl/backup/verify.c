@@ -123,7 +123,7 @@ static int check_memory(struct ctl *ctl, uint64_t guest_mib, struct buf *why)
 		return 0;
 	return backup_fail(why, -ENOMEM,
 			   "the test boot needs %s of memory, but this node has only %s to spare; "
-			   "use another node, or --sums",
+			   "use another node, or --sums to verify only the checksums",
 			   text_format_mib(wanted, guest_mib + SPARE_MIB),
 			   text_format_mib(left, free_mib));
 }
@@ -150,7 +150,8 @@ static int check_kernel(struct ctl *ctl, const struct backup_point *point,
 	if (now.kernel && is_same(now.kernel, needs->kernel) && is_same(now.initrd, needs->initrd))
 		return 0;
 	return backup_fail(why, -EPERM, "its kernel %s is not in the backup, and the cluster has "
-			   "no VM %s with the same kernel and initrd; use --sums", needs->kernel,
+			   "no VM %s with the same kernel and initrd; use --sums to verify only "
+			   "the checksums", needs->kernel,
 			   point->vm);
 }
 

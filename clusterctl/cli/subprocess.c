@@ -168,8 +168,9 @@ char *subprocess_why(const struct subprocess *tool, int error)
 	line = mem_printf("%.*s", (int)strcspn(said, "\n"), said);
 	if (!*line)
 		return mem_printf("%s failed with no error message%s", name,
-				  tool->limits.memory_bytes ? ", or exceeded the memory or time "
-							      "limit for an image"
+				  tool->limits.memory_bytes ? "; it may have exceeded the memory "
+							      "or time limit for processing an "
+							      "image"
 							    : "");
 	return table_clean(line);
 }

@@ -108,11 +108,11 @@ static const struct phrase {
 	{ "cluster restart", "systemctl restart clusterd", false,
 	  "Run it on one node at a time; the VMs keep running." },
 	{ "cluster destroy", "node remove NAME", false,
-	  "It removes one machine from the cluster; cluster stop stops all VMs." },
+	  "That command removes one machine from the cluster. To stop all VMs: cluster stop" },
 	{ "init", "create" },
 	{ "setup", "create" },
 	{ "constraint", "vm set NAME owners=NODE,NODE", false,
-	  "The other constraints are prefer, apart, together and after: see clusterctl vm set "
+	  "The other constraints are prefer=, apart=, together= and after=: see clusterctl vm set "
 	  "--help" },
 	{ "maintenance-mode", "disarm --for 30m" },
 	{ "maintenance", "node drain NAME", false,
@@ -148,8 +148,8 @@ static const struct phrase {
 	{ "node enter-maintenance", "node drain", true },
 	{ "node exit-maintenance", "node resume", true },
 	{ "node offline", "node drain NAME", false,
-	  "Then you can power it off. If a node is already off but the cluster cannot prove it: "
-	  "node confirm-dead NAME" },
+	  "Then you can power the node off. If a node is already off but the cluster cannot verify "
+	  "that: node confirm-dead NAME" },
 	{ "node reboot", "node drain NAME --shutdown", false, "Then reboot it: systemctl reboot" },
 	{ "node shutdown", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
 	{ "node poweroff", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
@@ -196,8 +196,10 @@ static const struct phrase {
 	{ "vm display", "vm console NAME", false, "That opens the VM's serial console." },
 	{ "vm viewer", "vm console NAME", false, "That opens the VM's serial console." },
 	{ "vm ssh", "vm console NAME", false, "That opens the VM's serial console." },
-	{ "vm save", "vm pause NAME", false, "The VM's memory stays on its node." },
-	{ "vm hibernate", "vm pause NAME", false, "The VM's memory stays on its node." },
+	{ "vm save", "vm pause NAME", false,
+	  "Pausing does not save the VM's memory to disk; the memory stays in use on its node." },
+	{ "vm hibernate", "vm pause NAME", false,
+	  "Pausing does not save the VM's memory to disk; the memory stays in use on its node." },
 	{ "domrename", "vm rename", true },
 	{ "blockresize", "vm disk grow NAME TARGET SIZE" },
 	{ "blkdeviotune", "vm disk set NAME TARGET rate=100M" },
@@ -245,7 +247,7 @@ static const struct phrase {
 	  "It shows which VMs should move. To have them moved automatically: settings set "
 	  "balance.mode automatic" },
 	{ "affinity", "vm set NAME together=WORD", false,
-	  "VMs with the same WORD share a node; with apart=WORD they never do." },
+	  "VMs with the same together=WORD share a node; VMs with the same apart=WORD never do." },
 	{ "anti-affinity", "vm set NAME apart=WORD", false,
 	  "VMs with the same WORD never share a node." },
 	{ "resource-pool", "vm set NAME priority=low", false,

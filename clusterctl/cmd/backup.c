@@ -120,7 +120,8 @@ int cmd_backup(struct ctl *ctl, const struct cli_call *call)
 	if (!(call->command->flags & CLI_OLD) && !strpbrk(path, "./")) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
 				       "cluster backup has no command '%s': use enable, disable, "
-				       "now, list or unpack. For a file of that name, write ./%s",
+				       "now, list or unpack. To back up to a file of that name, "
+				       "specify ./%s",
 				       path, path);
 		return ctl_fail(ctl, &error);
 	}

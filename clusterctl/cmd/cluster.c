@@ -161,7 +161,8 @@ static void warn_of_harder_stops(struct ctl *ctl, uint64_t since_ms)
 		if (strcmp(field_message(event, "text"), "vm.forced-by-deadline") == 0)
 			ctl_say("Warning: %s %s", subject, field_text(event, "text"));
 		else if (strcmp(field_message(event, "text"), "vm.not-saved") == 0)
-			ctl_say("Warning: %s is shut down instead of saved, because %s", subject,
+			ctl_say("Warning: %s is shut down instead of being saved, because %s",
+				subject,
 				field_text(event, "text"));
 	}
 }
@@ -211,9 +212,9 @@ int cmd_cluster_stop(struct ctl *ctl, const struct cli_call *call)
 int cmd_cluster_start(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = "",
-				 .done = "the cluster is starting the VMs that were running "
-					 "before: clusterctl status shows those that are not "
-					 "running yet" };
+				 .done = "the cluster is starting the VMs that were running before "
+					 "it was stopped: clusterctl status shows those that are "
+					 "not running yet" };
 
 	return change_command(ctl, "cluster_start", json_object(), &change);
 }

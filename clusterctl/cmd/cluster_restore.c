@@ -110,8 +110,9 @@ static void warn_of_clock(const struct archive *archive)
 	char time[SHOW_TIME_SIZE];
 
 	if (clock_wall_ms() < archive->head.at_ms)
-		ctl_say("Warning: this server's clock shows %s, which is earlier than the backup: "
-			"correct it first, unless the old cluster's clock was wrong",
+		ctl_say("Warning: this server's clock shows %s, which is earlier than the time of "
+			"the backup: correct the clock first, unless it was the old cluster's "
+			"clock that was wrong",
 			show_time(time, (json_int_t)clock_wall_ms()));
 }
 

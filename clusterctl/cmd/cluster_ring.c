@@ -25,8 +25,9 @@ static bool take_ring(const json_t *running, const char *cluster, json_t **ret_b
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "wrong-state",
 			"the corosync.conf that clusterd would write differs from the active one; "
-			"first set these values in its totem section on all nodes: cluster_name: "
-			"%s, transport: knet, crypto_cipher: aes256, crypto_hash: sha256", cluster);
+			"first set these values in the totem section of corosync.conf on all "
+			"nodes: cluster_name: %s, transport: knet, crypto_cipher: aes256, "
+			"crypto_hash: sha256", cluster);
 		return false;
 	}
 	*ret_begin = json_incref(ring);

@@ -108,9 +108,9 @@ int cmd_fence_list(struct ctl *ctl, const struct cli_call *call)
 			     .columns = columns,
 			     .row = row_of_fence,
 			     .context = nodes,
-			     .empty = "There are no fence devices, so a failed node cannot be "
-				      "proven off and no VM fails over. Add one with clusterctl "
-				      "fence add.",
+			     .empty = "There are no fence devices, so the cluster cannot confirm "
+				      "that a failed node is powered off, and no VM fails over. "
+				      "Add a device with clusterctl fence add.",
 		     });
 	json_decref(nodes);
 	return exit;

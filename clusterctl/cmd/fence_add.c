@@ -103,9 +103,9 @@ static bool device_fits_node(const json_t *hosts, const char *device,
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 				    "nothing was changed: fence device %s is meant to fence %s, "
-				    "but %s reports that this is its own BMC or machine, so the "
-				    "device would power off the wrong node. To override this "
-				    "check, use --no-test",
+				    "but %s reports that the device points to its own BMC or "
+				    "machine. The device would power off the wrong node. To "
+				    "override this check, use --no-test",
 				    device, node, owner);
 	return false;
 }

@@ -230,8 +230,8 @@ static void lines_of_tries(struct table *table, const json_t *incident)
 		const char *device = field_text(row, "device");
 		json_int_t times = field_number(row, "times");
 		_cleanup_(freep) char *count =
-			times > 1 ? mem_printf(", %" JSON_INTEGER_FORMAT " times until +%"
-					       JSON_INTEGER_FORMAT " s", times,
+			times > 1 ? mem_printf(", %" JSON_INTEGER_FORMAT " times, last at "
+					       "+%" JSON_INTEGER_FORMAT " s", times,
 					       field_number(row, "last_ms") / 1000)
 				  : mem_strdup("");
 

@@ -282,9 +282,9 @@ static void say_inherited(const json_t *fences, const char *node)
 
 		if (is_inherited(target))
 			ctl_say("not protected yet: fence device %s was set up for the old %s. "
-				"Check that it controls this machine's power and run clusterctl "
-				"fence test %s %s --seen, or replace it with clusterctl fence "
-				"remove %s and fence add",
+				"Check that it controls this machine's power, then run clusterctl "
+				"fence test %s %s --seen. If it does not, replace the device with "
+				"clusterctl fence remove %s and fence add",
 				name, node, name, node, name);
 	}
 }

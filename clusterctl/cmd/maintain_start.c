@@ -27,8 +27,8 @@ static bool read_order(const struct cli_call *call, json_t **ret, struct ctl_err
 
 	if (cli_has(call, "packages") && *(cli_value(call, "run") ?: ""))
 		return refuse_usage(ret_error,
-				    "--packages and --run cannot be used together; use --before or "
-				    "--after to add a command to either");
+				    "--packages and --run cannot be used together; to run an "
+				    "additional command, use --before or --after");
 	if (strcmp(reboot, "auto") && strcmp(reboot, "yes") && strcmp(reboot, "no"))
 		return refuse_usage(ret_error, "--reboot must be auto, yes or no");
 	if (cli_has(call, "soak") &&
@@ -101,7 +101,7 @@ static bool is_bound(const json_t *vm)
 static const char *fate_of(const json_t *vm, const json_t *order)
 {
 	if (field_is(vm, "drain", "leave"))
-		return field_is(order, "reboot", "no") ? "stays on its node while the node is "
+		return field_is(order, "reboot", "no") ? "will stay on its node while the node is "
 							 "patched"
 						       : "will be shut down if its node reboots";
 	if (is_bound(vm))
@@ -152,8 +152,8 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *sta
 			json_array_append_new(warnings, json_sprintf("%s is drained, and stays "
 				"drained until you run clusterctl node resume", name));
 		if (i == 0 && !takes_vms(node))
-			json_array_append_new(warnings, json_sprintf("%s is patched first, but has "
-				"no VMs that would test the patches", name));
+			json_array_append_new(warnings, json_sprintf("%s will be patched first, "
+				"but has no VMs that would test the patches", name));
 		json_array_append_new(names, json_string(name));
 		json_array_foreach(vms, j, vm)
 			if (field_is(vm, "owner_name", name) && fate_of(vm, order))
@@ -166,10 +166,10 @@ static json_t *make_plan(struct ctl *ctl, const json_t *order, const json_t *sta
 		warn_of_stayers(model, name, vms, warnings);
 	}
 	if (field_is(soak, "state", "running") && !soak_record_is_silent(soak))
-		json_array_append_new(warnings, json_string("validate guests is running, and would "
-							    "report a drain or reboot as a fault: "
-							    "run clusterctl validate guests stop "
-							    "first"));
+		json_array_append_new(warnings, json_string("validate guests is running a soak "
+							    "test, which would report a drain or "
+							    "reboot as a fault: run clusterctl "
+							    "validate guests stop first"));
 	flaws_of_cluster(ctl, flaws);
 	json_object_foreach(flaws, key, text)
 		json_array_append_new(warnings, json_sprintf("the maintenance will stop unless "

@@ -302,7 +302,8 @@ static void print_node(struct ctl *ctl, const json_t *node, const json_t *fences
 	show_line(table, "fence",
 		  *devices            ? devices
 		  : is_provable(node) ? "none"
-				      : "none: the node cannot be proven off if it fails");
+				      : "none: if the node fails, nothing can confirm that it is "
+					"off");
 	line_of_self_fence(table, node);
 	show_linef(table, "vms", "%" JSON_INTEGER_FORMAT "%s%s", field_number(node, "vms"),
 		   field_number(node, "vms") ? ": clusterctl vm list " : "",

@@ -28,8 +28,8 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 	}
 	json = plan_query_stayers(snapshot, name, shutdown);
 	json_array_foreach(json_object_get(json, "unplaced"), i, item)
-		ctl_say(shutdown ? "%s cannot leave %s, so it will be stopped unless it has "
-				   "managed=no: %s"
+		ctl_say(shutdown ? "%s cannot leave %s, so it will be stopped (unless it has "
+				   "managed=no): %s"
 				 : "%s has to stay on %s: %s",
 			field_text(item, "vm"), name, field_text(item, "why"));
 	json_array_foreach(json_object_get(json, "left"), i, item)
@@ -58,8 +58,8 @@ static void say_not_live(struct ctl *ctl, const char *node)
 				field_text(vm, "not_live"));
 		else if (field_true(vm, "postcopy_if_needed") && field_is(vm, "drain", "live") &&
 			 field_is(vm, "wanted", "running") && !field_true(vm, "no_ha"))
-			ctl_say("%s may migrate with post-copy, during which a failure of either "
-				"node restarts the VM", field_text(vm, "name"));
+			ctl_say("%s may migrate with post-copy; if either node fails during "
+				"post-copy, the VM is restarted", field_text(vm, "name"));
 	}
 	json_decref(vms);
 }

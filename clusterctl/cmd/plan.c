@@ -225,7 +225,8 @@ static void plan_print_advice(const struct printer *printer)
 		advise_if(printer, kind, RESTART_STOPS, n,
 			  "If lower-priority VMs are also stopped (make_room=stop)");
 	if (printer->planning->plan.gave_up)
-		printf("The search reached its limit, so a placement may still exist.\n");
+		printf("The search stopped at its limit, so there may be a placement that it did "
+		       "not find.\n");
 }
 
 /* "1 VM starts, 2 VMs have no place." */
@@ -355,8 +356,9 @@ static void show_cover(const struct printer *printer)
 		printf("%s %u %snodes can fail: every VM can restart on the remaining nodes.\n",
 		       proven ? "Any" : "In the cases checked, any", losses, other);
 	if (!proven)
-		printf("There are too many cases to check them all: only the %lld with the fullest "
-		       "nodes were checked.\n", (long long)field_number(cover, "cases"));
+		printf("There are too many cases to check them all: only the %lld in which the "
+		       "fullest nodes fail were checked.\n",
+		       (long long)field_number(cover, "cases"));
 	if (json_array_size(json_object_get(cover, "tied")))
 		printf("These VMs are not counted, because all nodes that are allowed to run them "
 		       "could fail: %s\n", tied);

@@ -252,7 +252,8 @@ static void take_request(struct relay *relay, const char *text, size_t size)
 	else if (other >= 0 && cancel_streams(relay, other))
 		line = stream_data(json_object());
 	else
-		line = stream_error("no-such", "request must be the id of an open stream");
+		line = stream_error("no-such",
+				    "the field 'request' must be the id of an open stream");
 	if (line)
 		write_last(relay, id, 0, line);
 }

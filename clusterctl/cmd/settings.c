@@ -148,8 +148,8 @@ int cmd_settings_set(struct ctl *ctl, const struct cli_call *call)
 		ctl_error_free(&error);
 	value = normalize_setting(setting, cli_word(call, 1));
 	if (input_is_bits(field_text(setting, "unit"), value))
-		ctl_say("'%s': a lowercase b means bits: specify the value in bytes (8 bits each), "
-			"as in 100MB/s", value);
+		ctl_say("'%s': a lowercase b means bits, but the value must be in bytes: divide it "
+			"by 8 and use a capital B, as in 100MB/s", value);
 	done = said_of(setting, value);
 	json_decref(setting);
 	json_decref(settings);

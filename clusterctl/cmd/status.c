@@ -89,10 +89,9 @@ static void print_maintenance(const json_t *status)
 	const json_t *run = json_object_get(status, "maintenance");
 
 	if (field_is(run, "state", "running"))
-		printf("patching maintenance is in progress: see clusterctl maintain status\n");
+		printf("patching in progress: see clusterctl maintain status\n");
 	else if (field_is(run, "state", "paused"))
-		printf("patching maintenance is paused: run clusterctl maintain resume or maintain "
-		       "cancel\n");
+		printf("patching paused: run clusterctl maintain resume or maintain cancel\n");
 }
 
 static void print_counts(json_t *counts, const char *before)
@@ -119,7 +118,7 @@ static void print_vms(const json_t *status)
 	printf("; %" JSON_INTEGER_FORMAT " protected", protected);
 	/* An older daemon does not report it. */
 	if (json_object_get(vms, "power_loss") && field_number(vms, "power_loss") < protected)
-		printf(", %" JSON_INTEGER_FORMAT " of them not against power loss",
+		printf(", %" JSON_INTEGER_FORMAT " of them not protected against power loss",
 		       protected - field_number(vms, "power_loss"));
 	printf("\n\n");
 }

@@ -16,7 +16,7 @@ static bool confirm_soak(const struct cli_call *call)
 
 	return cli_has(call, "yes") ||
 	       (confirm_can_ask("--yes") &&
-		confirm_ask(cut ? "Type the nodes given with --cut again to confirm"
+		confirm_ask(cut ? "To confirm, type the node names that you gave with --cut"
 				: "Start?", cut));
 }
 

@@ -40,8 +40,8 @@ static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 		return choose_point(vms, query.point, &removal->vm, &removal->point, ret_error);
 	if (vms->only) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--from names a single restore point, but --all needs "
-					    "its parent directory");
+					    "--from names a single restore point; to use --all, "
+					    "specify the parent directory with --from");
 		return false;
 	}
 	return !stored_vms_take_trouble(vms, ret_error) && stored_vms_are_one(vms, ret_error);

@@ -123,8 +123,9 @@ static bool clone_choose_volume(struct clone *clone, struct ctl_error *ret_error
 			continue;
 		if (volume_disk_is_for(volume))
 			*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-						    "volume %s cannot hold files, which a clone "
-						    "needs: choose another volume with --volume",
+						    "volume %s cannot hold files, but a clone's "
+						    "disks must be files: choose another volume "
+						    "with --volume",
 						    field_text(volume, "name"));
 		else if (!new_disk_volume_is_mounted(volume))
 			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
@@ -222,14 +223,15 @@ static const char *disk_obstacle(const struct clone *clone, const struct foreign
 	if (clone->import.copies_n + clone->overlays_n + 1 >= IMPORT_COPIES_MAX)
 		return "the VM has too many disks";
 	if (clone->linked && volume_disk_is_for(volume))
-		return "its volume cannot hold files, which a linked clone needs: omit --linked";
+		return "its volume cannot hold files, but a linked clone's disks must be files: "
+		       "omit --linked";
 	/* Placement and fencing know the volumes of a VM's disks, not those of backing files. */
 	if (clone->linked && !field_is(volume, "target", clone->import.volume))
 		return "a linked clone must be on the same volume as all disks of its template: "
 		       "omit --linked";
 	if (domain_import_check_copy(foreign, target, clone->linked ? "qcow2" : NULL, &why) < 0)
-		return "it is encrypted or uses only part of a file, which is supported only for a "
-		       "full clone of a raw file";
+		return "it is encrypted or uses only part of a file. Such a disk must be a raw "
+		       "file, and needs a full clone";
 	return NULL;
 }
 
@@ -349,8 +351,8 @@ static void clone_settle_disks(const struct clone *clone, struct hardware *hardw
 					   field_text(disk, "target"));
 		if (is_seed && !seed_is_asked(&clone->import.seed))
 			ctl_say("- the cloud-init seed is not copied: without --cloud-init, the "
-				"guest may keep the source's host name and keys, and may have no "
-				"network because its MAC addresses are new");
+				"guest may keep the source's host name and keys. It may also have "
+				"no network, because its MAC addresses are new");
 		else if (!is_seed && *path && !is_copied(disk))
 			ctl_say("%s: %s, shared with the source", field_text(disk, "target"), path);
 	}

@@ -121,8 +121,8 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 	if (bytes < growth->now.bytes)
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"disk %s of %s is already %s and cannot shrink; to grow it by that amount, "
-			"use +%s",
+			"disk %s of %s is already %s and cannot shrink; if you meant to add to its "
+			"size, use +%s",
 			growth->target, growth->vm, text_format_bytes(now, growth->now.bytes),
 			size);
 	else if (!growth->on_volume && image_size_is_reserved(&growth->now) &&
@@ -165,8 +165,8 @@ static bool growth_enlarge_image(struct ctl *ctl, const struct growth *growth,
 	    *field_text(growth->record, "image") || *field_text(growth->record, "last_known")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
 					    "%s is not known to be running, but may start or "
-					    "already be running: it must be managed, and either "
-					    "running or stopped",
+					    "already be running. To grow a disk, the VM must be "
+					    "managed, and known to be running or stopped",
 					    growth->vm);
 		return false;
 	}

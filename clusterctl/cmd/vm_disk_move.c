@@ -122,8 +122,8 @@ static bool place_device(struct disk_move *move, struct ctl_error *ret_error)
 	if (!bytes) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
 					    "cannot read the size of %s: run this%s on a node that "
-					    "has the image. If it is neither raw nor qcow2, first "
-					    "move it to a volume that holds files",
+					    "has the image. If the image is neither raw nor qcow2, "
+					    "first move it to a volume that holds files",
 					    field_text(move->disk, "source"), ctl_as_root());
 		return false;
 	}
@@ -172,8 +172,8 @@ static bool stay_on_volume(struct disk_move *move, struct ctl_error *ret_error)
 	else if (!volume || volume_disk_is_for(volume))
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "changes can only be tracked for an image file on a "
-					    "volume, which %s is not: run clusterctl vm disk move "
-					    "%s %s VOLUME --format qcow2",
+					    "volume, and %s is not such a file: run clusterctl vm "
+					    "disk move %s %s VOLUME --format qcow2",
 					    field_text(move->disk, "source"),
 					    move->vm, move->target);
 	else
@@ -287,7 +287,8 @@ static bool copy_may_fit(const struct disk_move *move, struct ctl_error *ret_err
 	    spare_space_measure_copy(&copy, &space) < 0 ||
 	    spare_space_check_copy(field_text(move->volume, "target"), "", &space, &why) != -ENOSPC)
 		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity", "disk %s would remain at %s: %s",
+	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
+				    "disk %s cannot be moved, and would remain at %s: %s",
 				    move->target, copy.source, buf_str(&why));
 	return false;
 }
@@ -339,9 +340,9 @@ static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, in
 	if (is_over && strcmp(now, from) != 0 && move_keeps_reservation(move))
 		reserve_moved_disk(ctl, find_moving_disk(vm, move->target));
 	else if (!is_over && move_keeps_reservation(move))
-		ctl_say("Warning: the new image may be allocated only as the guest writes to it, "
-			"because this command reserves the space only if it waits for the move to "
-			"finish.");
+		ctl_say("Warning: the new image may be allocated only as the guest writes to it. "
+			"Its space is not reserved, because this command is not waiting for the "
+			"move to finish.");
 	ctl_error_free(&error);
 	json_decref(vm);
 }

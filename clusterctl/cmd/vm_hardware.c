@@ -165,7 +165,8 @@ static int set_boot_order(struct ctl *ctl, const struct cli_call *call)
 						      cli_word(call, 0), "order",
 						      find_boot_order(call)));
 	error = ctl_error_make(EXIT_USAGE, "invalid",
-			       "set boot in a separate command, because it changes the definition");
+			       "set boot= in a separate command, because it changes the VM's "
+			       "definition");
 	return ctl_fail(ctl, &error);
 }
 
@@ -182,8 +183,8 @@ int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 	if (sizes || cli_has(call, "next-start")) {
 		error = ctl_error_make(
 			EXIT_USAGE, "invalid",
-			sizes ? "set memory and vcpus in a separate command, because changing them "
-				"depends on the guest"
+			sizes ? "set memory= and vcpus= in a separate command, because changing "
+				"them needs the guest's cooperation"
 			      : "--next-start applies only to memory and vcpus; other settings "
 				"take effect immediately");
 		return ctl_fail(ctl, &error);
@@ -448,8 +449,8 @@ static bool disk_is_meant(const struct cli_call *call, const char *path,
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 				    "%s is a CD image: insert it into a drive with clusterctl vm "
-				    "cd insert %s %s. To add it as a disk, use --readonly, or "
-				    "--format raw to let the guest write to it",
+				    "cd insert %s %s. To add it as a read-only disk, use "
+				    "--readonly; for a writable disk, use --format raw",
 				    path, cli_word(call, 0),
 				    cli_word(call, 1));
 	return false;

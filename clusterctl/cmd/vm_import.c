@@ -156,7 +156,7 @@ static bool warm_options_fit(const struct cli_call *call, struct ctl_error *ret_
 		const char *option, *instead;
 		bool is_of_libvirt; /* only then it does not apply */
 	} others[] = {
-		{ "from", "that option takes over a domain whose disks are already on a volume" },
+		{ "from", "--from takes over a domain whose disks are already on a volume" },
 		{ "copy-disks", "use --volume to choose where the disks are copied" },
 		{ "format", "the setting vm.disk_format determines the format" },
 		{ "cloud-init", "the guest is imported unchanged" },

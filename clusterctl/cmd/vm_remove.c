@@ -231,8 +231,8 @@ static bool are_unused(struct ctl *ctl, const struct removal *removal, struct ct
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "limit",
 				"%s has too many disks and snapshots to check whether it also uses "
-				"these files, so nothing was removed. Remove snapshots of %s, or "
-				"omit --with-disks", name, name);
+				"the files to be deleted, so nothing was removed. Remove snapshots "
+				"of %s, or omit --with-disks", name, name);
 			ok = false;
 		}
 		json_decref(whole);
@@ -389,8 +389,8 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 	if (cli_has(call, "force")) {
 		error = ctl_error_make(
 			EXIT_USAGE, "invalid",
-			"--force leaves the VM running, while --with-disks deletes its disks: stop "
-			"the VM first");
+			"--force leaves the VM running, so --with-disks would delete disks that "
+			"are in use: stop the VM first");
 		return ctl_fail(ctl, &error);
 	}
 	if (!removal_collect(ctl, cli_word(call, 0), &removal, &error) ||

@@ -57,12 +57,14 @@ static void warn_of_vss(const json_t *vm, json_t *verdict)
 		json_object_set_new(verdict, "warnings", json_array());
 	json_array_append_new(
 		json_object_get(verdict, "warnings"),
-		json_sprintf("SQL Server in %s treats a freeze as a full backup, so its later "
-			     "differential backups cannot be restored until it runs a full backup "
-			     "of its own. To prevent that, use --no-freeze, or set the DWORD "
-			     "VssOption to 5 in HKLM\\SYSTEM\\CurrentControlSet\\Services\\QEMU "
-			     "Guest Agent VSS Provider (QEMU guest agent 8.0 or later); the "
-			     "cluster cannot see whether it is set", field_text(vm, "name")));
+		json_sprintf("SQL Server in %s treats a freeze as a full backup. Differential "
+			     "backups that SQL Server takes afterwards cannot be restored, until "
+			     "it takes its next full backup. To prevent that, use --no-freeze, or "
+			     "set the DWORD VssOption to 5 in "
+			     "HKLM\\SYSTEM\\CurrentControlSet\\Services\\QEMU Guest Agent VSS "
+			     "Provider (QEMU guest agent 8.0 or later). The cluster cannot see "
+			     "that value, so this warning appears even if it is set",
+			     field_text(vm, "name")));
 }
 
 int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
@@ -128,8 +130,8 @@ static bool merge_may_fit(const json_t *snapshot, struct ctl_error *ret_error)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity",
 				    "snapshot %s was not removed and is unchanged: %s. "
-				    "Alternatively, add --forget, which merges nothing, and then "
-				    "move the disk to another volume",
+				    "Alternatively, add --forget to remove the snapshot without "
+				    "merging its images, and then move the disk to another volume",
 				    field_text(snapshot, "name"), buf_str(&why));
 	return false;
 }
@@ -277,7 +279,7 @@ static struct ctl_error revert_refuse_definition(const json_t *snapshot, int err
 				      path, strerror(error), ctl_as_root());
 	return ctl_error_make(EXIT_FAILED, "not-ready",
 			      "snapshot %s needs the definition %s, which is %s: restore that "
-			      "file. Otherwise, use qemu-img convert -U to copy the snapshot's "
+			      "file. If you cannot, use qemu-img convert -U to copy the snapshot's "
 			      "data from its images, such as %s",
 			      field_text(snapshot, "name"), path,
 			      is_damaged ? "damaged" : "missing", image);
@@ -354,8 +356,8 @@ static json_t *revert_losses(const struct revert *revert)
 
 	json_array_append_new(
 		losses,
-		json_sprintf("%s returns to its hardware configuration of %s, and loses everything "
-			     "that it has written since%s%s.",
+		json_sprintf("%s will return to the hardware configuration that it had at %s, and "
+			     "will lose everything that it has written since%s%s.",
 			     name, show_time(time, field_number(revert->snapshot, "at_ms")),
 			     revert->newer.len ? ", and every newer snapshot: " : "",
 			     buf_str(&revert->newer)));
@@ -367,9 +369,9 @@ static json_t *revert_losses(const struct revert *revert)
 			is_kept |= field_is(layer, "target", field_text(disk, "target"));
 		if (!is_kept)
 			json_array_append_new(
-				losses, json_sprintf("The VM loses disk %s, which is not in the "
-						     "snapshot; the oldest image of that disk "
-						     "stays on the volume.",
+				losses, json_sprintf("The VM will lose disk %s, which is not in "
+						     "the snapshot; the oldest image of that disk "
+						     "will stay on the volume.",
 						     field_text(disk, "target")));
 	}
 	json_array_append_new(

@@ -148,8 +148,8 @@ static void mark_store(const char *path)
 	int r = backup_file_write(mark, "", 0);
 
 	if (r < 0)
-		ctl_say("Warning: cannot create %s: %s. Backups need it unless %s is a mount "
-			"point.", mark, strerror(-r), path);
+		ctl_say("Warning: cannot create %s: %s. Without this marker file, backups work "
+			"only if %s is a mount point.", mark, strerror(-r), path);
 }
 
 /* The daemon compares only the names of paths. */
@@ -296,8 +296,8 @@ static bool is_for_good(const json_t *volume)
 static bool confirm_volume_loss(const char *name)
 {
 	ctl_say("The data of %s stays on its LUN, but the cluster no longer protects it; you can "
-		"add it again with clusterctl volume add --existing. To take it out of service "
-		"temporarily, use clusterctl volume offline %s instead.", name, name);
+		"add the volume again with clusterctl volume add --existing. To take it out of "
+		"service temporarily, use clusterctl volume offline %s instead.", name, name);
 	return confirm_can_ask("--yes") &&
 	       confirm_ask("Type the name of the volume to remove it", name);
 }

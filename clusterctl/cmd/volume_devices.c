@@ -166,8 +166,9 @@ static int devices_print(struct ctl *ctl, struct devices *devices)
 		.right = 1 << 1,
 		.row = row_of_device,
 		.context = devices,
-		.empty = "The nodes see no shared LUN. An iSCSI LUN appears only after they log "
-			 "in: clusterctl volume add NAME --device WWID --iscsi …",
+		.empty = "The nodes see no shared LUN. An iSCSI LUN appears only after the nodes "
+			 "log in to its target, which they do when you run clusterctl volume add "
+			 "NAME --device WWID --iscsi …",
 	};
 	_cleanup_(freep) char *silent = show_texts(devices->silent);
 	int exit = show_records(ctl, &list, devices->found);

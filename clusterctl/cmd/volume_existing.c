@@ -51,7 +51,7 @@ static json_t *volume_find_vms(struct ctl *ctl, const char *name, struct ctl_err
 	if (volume && !is_readable_here(volume))
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
 					    "volume %s is not online on this node: clusterctl "
-					    "volume show %s lists the nodes where it is",
+					    "volume show %s lists the nodes where it is online",
 					    name, name);
 	else if (volume && ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
 		r = found_vms_list(volume, vms, &found);

@@ -21,7 +21,7 @@ int cmd_disk_new(struct ctl *ctl, const struct cli_call *call)
 
 	if (!text_valid_name(disks.vm, WIRE_NAME_MAX) || !new_disk_is_asked(cli_word(call, 1))) {
 		error = ctl_error_make(EXIT_USAGE, "invalid",
-				       "name must be a valid VM name, and disk must look like "
+				       "'name' must be a valid VM name, and 'disk' must look like "
 				       "data1:20G");
 		return ctl_fail(ctl, &error);
 	}

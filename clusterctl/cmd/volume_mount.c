@@ -246,7 +246,8 @@ static int volume_await_state(struct ctl *ctl, const char *name, const char *sta
 int volume_finish_plan(struct ctl *ctl, json_t *verdict, const char *name)
 {
 	if (!ctl->json)
-		ctl_say("The cluster would accept this for %s; its storage was not checked.",
+		ctl_say("The cluster would accept this change to %s; the storage itself was not "
+			"checked.",
 			name);
 	return change_finish(ctl, verdict, &(struct change){ .name = name, .done = "%s is fine" });
 }

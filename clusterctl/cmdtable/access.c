@@ -55,7 +55,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_HIDDEN | CLI_RAW,
 		.run = cmd_session,
 		.brief = "serve a client of the daemon",
-		.help = "The daemon runs it for screens, consoles and commands.",
+		.help = "The daemon runs this command to serve screens, consoles and remote "
+			"commands.",
 	},
 	{
 		.words = "__disk-new",
@@ -63,14 +64,14 @@ static const struct cli_command commands[] = {
 		.flags = CLI_HIDDEN | CLI_RAW,
 		.run = cmd_disk_new,
 		.brief = "create an empty image",
-		.help = "A relay runs it for the verb disk-new.",
+		.help = "A relay runs this command to handle a disk-new request.",
 	},
 	{
 		.words = "__media",
 		.flags = CLI_HIDDEN,
 		.run = cmd_media,
 		.brief = "list the ISO files on volumes",
-		.help = "A relay runs it for the verb media.",
+		.help = "A relay runs this command to handle a media request.",
 	},
 };
 

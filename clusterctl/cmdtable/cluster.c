@@ -73,7 +73,7 @@ static const struct cli_command commands[] = {
 			READ_SECRETS,
 			LINKS,
 			NODE_NAME,
-			{ "replace", "NODE", "replace this node, which is permanently gone" },
+			{ "replace", "NODE", "replace the named node, which is permanently gone" },
 			{ "check", NULL, "only check whether this machine is suitable as a node" },
 		},
 		.run = cmd_join,
@@ -90,17 +90,17 @@ static const struct cli_command commands[] = {
 		.words = "validate",
 		.args = { { "KIND", CLI_CHECKS, CLI_OPTIONAL } },
 		.options = {
-			{ "node", "NODE", "report only what concerns this node", CLI_NODE },
+			{ "node", "NODE", "report only what concerns the named node", CLI_NODE },
 			{ "html", "FILE", "also write the report as a web page", CLI_FILE },
 			{ "speed", NULL, "measure the network between nodes, under load" },
 			{ "device", "WWID",
 			  "use this empty LUN to test that the array enforces reservations" },
 			{ "move-owners", NULL, "make each node the owner of each volume in turn" },
 			{ "switch", "NODE",
-			  "test this node's fence devices by powering it off and on",
+			  "test the named node's fence devices by powering the node off and on",
 			  CLI_NODE },
 			{ "reset", "NODE",
-			  "test this node's watchdog by letting it reset the node", CLI_NODE },
+			  "test the named node's watchdog by letting it reset the node", CLI_NODE },
 			{ "yes", "NODE", "confirm the node's name without a prompt", CLI_NODE },
 			{ "if-due", NULL,
 			  "run only if validate.nightly is yes and the last run is at least 12 "
@@ -155,17 +155,18 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.run = cmd_validate_guests_status,
 		.brief = "show the progress or result of the last soak test",
-		.help = "Shows the results of the last run of validate guests, and returns the "
-			"same exit status. The status is 0 if the test is still running and has "
-			"found no fault.",
+		.help = "Shows the results of the last soak test (validate guests), and returns "
+			"that test's exit status. The status is 0 if the test is still running and "
+			"has found no fault.",
 		.example = "  clusterctl validate guests status",
 	},
 	{
 		.words = "validate guests stop",
 		.run = cmd_validate_guests_stop,
 		.brief = "stop a soak test and remove its guests",
-		.help = "Stops validate guests, and removes the test guests and their disks. This "
-			"works from any node, even if the node that ran the test has failed.",
+		.help = "Stops the soak test (validate guests), and removes the test guests and "
+			"their disks. This works from any node, even if the node that ran the test "
+			"has failed.",
 		.example = "  clusterctl validate guests stop",
 	},
 	{
@@ -245,8 +246,8 @@ static const struct cli_command commands[] = {
 		.args = { { "FROM", CLI_FILE, CLI_ONE } },
 		.options = {
 			LINKS,
-			{ "as", "NODE", "replace this node (default: the node with this machine's "
-			  "host name, or else the first node)" },
+			{ "as", "NODE", "the old node that this machine replaces (default: the "
+			  "node with this machine's host name, or else the first node)" },
 			READ_PASSPHRASE,
 			{ "yes", "CLUSTER-is-off", "do not ask whether all old servers are off" },
 			{ "addresses-reused", NULL,
@@ -293,7 +294,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "cluster upgrade",
 		.options = {
-			{ "leave-behind", "NODE", "continue without this node, which is down",
+			{ "leave-behind", "NODE", "continue without the named node, which is down",
 			  CLI_NODE, .repeats = true },
 			NO_QUESTION,
 		},
@@ -311,10 +312,10 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_cluster_ring,
 		.brief = "let clusterd maintain corosync.conf",
-		.help = "For a cluster that was set up manually: from now on clusterd writes "
-			"corosync.conf on all nodes, and clusterctl join works. The current "
-			"configuration stays in effect; the old file is kept as "
-			"corosync.conf.before.",
+		.help = "Hands corosync.conf over to clusterd in a cluster that was set up "
+			"manually. From then on, clusterd writes the file on all nodes, and you "
+			"can add nodes with clusterctl join. The current configuration stays in "
+			"effect; the old file is kept as corosync.conf.before.",
 		.example = "  clusterctl cluster ring",
 	},
 	{

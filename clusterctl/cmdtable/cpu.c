@@ -28,9 +28,9 @@ static const struct cli_command commands[] = {
 		.run = cmd_cpu_baseline,
 		.brief = "show the CPU that VMs get by default",
 		.help = "Shows each node's own CPU, and the CPU that VMs with cpu=cluster get on "
-			"it. These VMs get the features common to all nodes with the same CPU "
-			"vendor, including nodes that are down. LEFT OUT lists the node's other "
-			"features.",
+			"that node. These VMs get the features common to all nodes with the same "
+			"CPU vendor, including nodes that are down. LEFT OUT lists the node's "
+			"features that these VMs do not get.",
 		.example = "  clusterctl cpu baseline",
 	},
 	{

@@ -5,7 +5,7 @@
 #define NO_TEST                                                                                    \
 	{                                                                                          \
 		"no-test", NULL, \
-			"skip the test; the device protects nothing until it has passed one" \
+			"skip the test; the device protects nothing until it has passed a test" \
 	}
 
 static const struct cli_command commands[] = {
@@ -51,7 +51,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_FENCE, CLI_ONE }, { "NODE", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
 			{ "seen", NULL,
-			  "confirm that the device controls the machine that replaced the node" },
+			  "after the node's machine was replaced, confirm that the device controls "
+			  "the new machine" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_test,
@@ -75,8 +76,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_set,
 		.brief = "change a fence device, such as its password",
-		.help = "Changes parameters of a fence device, and tests it for each of its nodes. "
-			"Other parameters stay as they are; KEY= removes one.",
+		.help = "Changes parameters of a fence device, and tests the device for each of "
+			"its nodes. Other parameters stay as they are; KEY= without a value "
+			"removes a parameter.",
 		.example = "  clusterctl fence set bmc-n1 --ask-secret\n"
 			   "  clusterctl fence set bmc-n1 ip=192.0.2.21 lanplus=",
 	},
@@ -110,7 +112,7 @@ static const struct cli_command commands[] = {
 		.words = "arm",
 		.flags = CLI_CHANGES,
 		.run = cmd_arm,
-		.brief = "resume fencing before disarm expires",
+		.brief = "resume fencing that was suspended with disarm",
 		.help = "Resumes fencing before the time set with disarm is up. Nodes that are "
 			"lost at that moment are fenced.",
 		.example = "  clusterctl arm",

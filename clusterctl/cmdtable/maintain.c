@@ -33,7 +33,9 @@ static const struct cli_command commands[] = {
 	{
 		.words = "maintain status",
 		.role = ROLE_READER,
-		.options = { { "follow", NULL, "first wait until patching is no longer running" } },
+		.options = { { "follow", NULL,
+			       "wait until patching has finished or stopped, then show the "
+			       "status" } },
 		.run = cmd_maintain_status,
 		.brief = "show the progress of patching",
 		.help = "Shows the current step of each node. The exit status is 1 if a step has "

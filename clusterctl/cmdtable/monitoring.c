@@ -49,9 +49,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_notify_test,
 		.brief = "send a test message from each node",
-		.help = "Sends a test message from every member node, because any of them may "
-			"become the leader. If a node cannot send it, the reason is shown and the "
-			"exit status is 1.",
+		.help = "Sends a test message from every member node, because the leader sends the "
+			"notifications and any member may become the leader. If a node cannot send "
+			"the message, the reason is shown and the exit status is 1.",
 		.example = "  clusterctl notify test ops",
 	},
 	{
@@ -62,8 +62,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_notify_set,
 		.brief = "change a channel",
-		.help = "Changes a channel's keys; KEY= removes one. New secrets replace all old "
-			"ones. Queued messages are sent with the new settings.",
+		.help = "Changes a channel's settings; KEY= without a value removes one. New "
+			"secrets replace all old ones. Queued messages are sent with the new "
+			"settings.",
 		.example = "  clusterctl notify set ops to=ops@example.org,night@example.org",
 	},
 	{
@@ -80,7 +81,9 @@ static const struct cli_command commands[] = {
 		.words = "metrics",
 		.role = ROLE_READER,
 		.options = {
-			{ "output", "FILE", "replace this file, for node_exporter", CLI_FILE },
+			{ "output", "FILE",
+			  "write the metrics to this file for node_exporter, replacing its content",
+			  CLI_FILE },
 			{ "every", "TIME",
 			  "with --output: rewrite the file at this interval", CLI_TIME },
 		},

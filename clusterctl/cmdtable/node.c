@@ -23,9 +23,9 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.run = cmd_node_list,
 		.brief = "list all nodes",
-		.help = "Lists the nodes with their state, the resources that their VMs use, and "
-			"the fence device that can prove they are off. For the states, see STATES "
-			"in clusterctl(8).",
+		.help = "Lists each node with its state, the resources that its VMs use, and the "
+			"fence device that can confirm that it is powered off. For the states, see "
+			"STATES in clusterctl(8).",
 		.example = "  clusterctl node list",
 	},
 	{
@@ -112,8 +112,8 @@ static const struct cli_command commands[] = {
 		.run = cmd_node_remove,
 		.brief = "remove a node from the cluster",
 		.help = "Removes a node permanently. Drain it first, and remove its fence device. "
-			"To replace a broken machine with another, use join --replace. A node that "
-			"only had its disk replaced rejoins automatically.",
+			"To replace a broken machine with another, use join --replace. You need "
+			"not remove a node after replacing its disk: it rejoins automatically.",
 		.example = "  clusterctl node drain n2\n"
 			   "  clusterctl node remove n2",
 	},
@@ -127,7 +127,7 @@ static const struct cli_command commands[] = {
 			{ "link", "ADDRESS",
 			  "IP address for Corosync; give it twice for two networks (default: "
 			  "--address)", CLI_ADDRESS, .repeats = true },
-			{ "replace", "NODE", "replace this node, which is permanently gone" },
+			{ "replace", "NODE", "replace the named node, which is permanently gone" },
 			{ "failure-domain", "NAME",
 			  "group of nodes that can fail together, like rack1",
 			  .old = "domain" },

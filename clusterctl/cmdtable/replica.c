@@ -28,7 +28,7 @@ static const struct cli_command commands[] = {
 			{ "to", "PEER[:VOLUME]", "the peer, and its volume for the disks", CLI_PEER,
 			  .needed = true },
 			{ "every", "TIME",
-			  "replication interval, at least 1m (default: 5m; a vault gets each "
+			  "replication interval, at least 1m (default: 5m; for a vault, after each "
 			  "backup)", CLI_TIME },
 			{ "keep", "NUMBER",
 			  "number of restore points that the other cluster keeps (default: 24)" },
@@ -103,9 +103,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_replica_remove,
 		.brief = "remove a replica, or a received copy",
-		.help = "At the site where the VM runs, this command stops the replication. At the "
-			"other site it deletes the standby disks. Restore points are kept until "
-			"you run vm backup remove.",
+		.help = "At the site where the VM runs, this command stops the replication. If you "
+			"run it at the receiving site, it deletes the standby disks. Restore "
+			"points are kept until you run vm backup remove.",
 		.example = "  clusterctl replica remove web1",
 	},
 	{
@@ -149,8 +149,8 @@ static const struct cli_command commands[] = {
 		.brief = "move a VM to the other site without data loss",
 		.help = "Shuts the VM down, sends its last changes, and starts it at the other "
 			"site, which sends restore points back from then on. Run the command at "
-			"the site where the VM runs. If it is interrupted, run it again to "
-			"continue where it left off.",
+			"the site where the VM runs. If the command is interrupted, run it again "
+			"to continue where it left off.",
 		.example = "  clusterctl replica switch web1",
 	},
 	{
@@ -184,9 +184,9 @@ static const struct cli_command commands[] = {
 		},
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.run = cmd_replica_stay,
-		.brief = "keep a VM at this site if it is leaving or away",
-		.help = "Abandons a switch to the other site, so that vm start can start the VM "
-			"here again, using its disks at this site.",
+		.brief = "abandon a site switch and keep the VM at this site",
+		.help = "Abandons a site switch (replica switch). You can then start the VM here "
+			"again with vm start, using its disks at this site.",
 		.example = "  clusterctl replica stay web1",
 	},
 	{
@@ -197,8 +197,8 @@ static const struct cli_command commands[] = {
 		.run = cmd_replica_protect,
 		.brief = "reverse the replication after a failover",
 		.help = "Declares the VM at this site to be the authoritative one. As soon as the "
-			"VM is off at the other site, that site gives it up, keeps its disks, and "
-			"starts receiving restore points.",
+			"VM is off at the other site, that site gives up the VM and starts "
+			"receiving restore points. The VM's disks at that site are kept.",
 		.example = "  clusterctl replica protect web1",
 	},
 };

@@ -40,9 +40,10 @@ static const struct cli_command commands[] = {
 		.run = cmd_report,
 		.brief = "gather state and logs for a bug report",
 		.help = "Writes the state of the cluster, and the versions and logs of all nodes, "
-			"into one archive without secrets, by default clusterd-report-DATE.tar.gz. "
-			"It covers the last hour, or the time around an incident. Parts that "
-			"cannot be collected are listed, and the rest is still written.",
+			"into one archive, by default clusterd-report-DATE.tar.gz. The archive "
+			"contains no secrets. It covers the last hour, or the time around an "
+			"incident. Parts that cannot be collected are listed, and the rest is "
+			"still written.",
 		.example = "  clusterctl report\n"
 			   "  clusterctl report 7\n"
 			   "  clusterctl report --since 10m --output /tmp/report.tar.gz",
@@ -84,10 +85,10 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_operation_cancel,
 		.brief = "cancel an operation by its number",
-		.help = "Cancels a migration, a snapshot merge, a disk move or a backup. It also "
-			"cancels a long command that runs on any node, such as an import or a "
-			"restore, as Ctrl-C would. Only an administrator may cancel a backup or a "
-			"long command.",
+		.help = "Cancels a migration, a snapshot merge, a disk move or a backup. It can "
+			"also cancel a long-running command on any node, such as an import or a "
+			"restore; this has the same effect as Ctrl-C. Only an administrator may "
+			"cancel a backup or a long-running command.",
 		.example = "  clusterctl operation cancel 42",
 	},
 };

@@ -49,7 +49,8 @@ static const struct cli_key set_keys[] = {
 	  "time that the guest gets to shut down before it is powered off, like 90s",
 	  CLI_TIME },
 	{ "os", "windows|other",
-	  "a Windows guest is never powered off for exceeding stop_timeout" },
+	  "the guest's operating system; a Windows guest is never powered off for exceeding "
+	  "stop_timeout" },
 	{ "on_guest_shutdown", "stop|restart", "what to do when the guest shuts itself down" },
 	{ "on_hang", "STEP,...|none",
 	  "steps to take, in order, when the guest hangs: tell, capture, reset, restart" },
@@ -64,20 +65,20 @@ static const struct cli_key set_keys[] = {
 	{ "migration_timeout", "TIME", "longest duration of a live migration, like 30m", CLI_TIME,
 	  .old = "max_move" },
 	{ "quick_if_needed", "yes|no",
-	  "whether to save and restore the VM if it cannot migrate live within downtime and "
-	  "migration_timeout" },
+	  "whether to move the VM by saving and restoring it if a live migration cannot meet the "
+	  "limits downtime= and migration_timeout=" },
 	{ "postcopy_if_needed", "yes|no",
 	  "whether to try post-copy first if a live migration cannot finish; if either node fails "
 	  "during post-copy, the VM restarts" },
 	{ "apart", "LABEL,...",
-	  "never share a node with a VM that has the same apart label; db/domain: never share a "
-	  "failure domain; db:2: at most two VMs per node" },
+	  "never share a node with a VM that has the same apart= label, like db; with db/domain, "
+	  "never share a failure domain; with db:2, allow at most two such VMs per node" },
 	{ "spread", "LABEL,...",
-	  "like apart, but only if capacity allows; web/domain: spread evenly across failure "
-	  "domains" },
+	  "like apart=, but only if capacity allows; with web/domain, spread the VMs evenly across "
+	  "failure domains" },
 	{ "together", "LABEL,...",
-	  "always share a node with the VMs that have the same together label" },
-	{ "near", "LABEL,...", "like together, but only if capacity allows" },
+	  "always share a node with the VMs that have the same together= label" },
+	{ "near", "LABEL,...", "like together=, but only if capacity allows" },
 	{ "after", "VM,...", "VMs that must be ready before this VM starts", CLI_VM },
 	{ "ready", "started|agent|delay:TIME|tcp:ADDRESS:PORT",
 	  "when this VM counts as ready for the VMs that start after it", CLI_TIME },
@@ -87,7 +88,8 @@ static const struct cli_key set_keys[] = {
 #define add_keys (set_keys + HARDWARE_KEYS)
 
 static const struct cli_key nic_set_keys[] = {
-	{ "mac", "ADDRESS", "which card, if the VM has several; you can omit mac=",
+	{ "mac", "ADDRESS",
+	  "which card, if the VM has several; the address also works without mac=",
 	  CLI_MAC },
 	{ "bridge", "BRIDGE", "a bridge on the nodes, like br0" },
 	{ "network", "NETWORK", "a libvirt network on the nodes, like default" },
@@ -222,10 +224,10 @@ static const struct cli_command commands[] = {
 		.run = cmd_vm_migrate,
 		.brief = "move a VM to another node",
 		.help = "Moves a VM to NODE, or to a node that the cluster chooses. The VM keeps "
-			"running; its guest is paused only for a moment at the end. With --quick "
-			"the guest is paused for the whole migration, which works no matter how "
-			"busy it is. With --with-disks its local disks are copied to the same "
-			"paths on the new node, and then deleted on the old one.",
+			"running, and is paused only for a moment at the end. With --quick the VM "
+			"is paused for the whole migration; this works no matter how busy the VM "
+			"is. With --with-disks the VM's local disks are copied to the same paths "
+			"on the new node, and then deleted on the old one.",
 		.example = "  clusterctl vm migrate web1 n2",
 	},
 	{
@@ -298,9 +300,10 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_add,
 		.brief = "create a VM, or add one from a libvirt definition",
-		.help = "Adds a VM to the cluster and starts it. With --disk, it creates a new VM "
-			"called NAME. Otherwise FILE is the VM's libvirt definition, or - to read "
-			"it from stdin; its disks must be accessible from every node.",
+		.help = "Adds a VM to the cluster and starts it. With --disk, the command creates "
+			"a new VM called NAME. Otherwise it reads the VM's libvirt definition from "
+			"FILE, or from stdin if FILE is -. The VM's disks must be accessible from "
+			"every node.",
 		.example = "  clusterctl vm add web1 --memory 4G --cpus 2 --disk data1:20G --nic "
 			   "bridge=br0\n"
 			   "  clusterctl vm add web1.xml --set priority=high --set owners=n1,n2\n"
@@ -311,10 +314,11 @@ static const struct cli_command commands[] = {
 		.args = { { "FILE", CLI_FILE, CLI_SOME } },
 		.options = {
 			{ "from", "NODE",
-			  "import a libvirt domain from this node; without FILE, list the node's "
-			  "domains", CLI_NODE },
+			  "import a libvirt domain from the named node; without FILE, list that "
+			  "node's domains", CLI_NODE },
 			{ "warm", "SOURCE",
-			  "copy a running guest from this host; FILE names the guest" },
+			  "copy a running guest from the named host; give the guest's name in "
+			  "place of FILE" },
 			{ "finish", NULL,
 			  "with --warm: once the guest is shut down, copy the remaining data and "
 			  "add the VM" },
@@ -345,8 +349,8 @@ static const struct cli_command commands[] = {
 			SETTINGS,
 			{ "stopped", NULL, "do not start the VM" },
 			{ "trust", NULL,
-			  "do not check which of a node's files, sockets, programs and secrets the "
-			  "definition uses" },
+			  "do not check which files, sockets, programs and secrets the VM's "
+			  "definition uses on a node" },
 			{ "print", NULL, "only print the definition that the VM would get" },
 			NO_QUESTION,
 		},
@@ -402,7 +406,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "with-disks", NULL,
-			  "also delete the disks in the VM's own directories on volumes" },
+			  "also delete the disks that are stored in the VM's own directory on each "
+			  "volume" },
 			{ "force", NULL, "remove the VM even while it runs; requires managed=no" },
 			ONLY_PLAN,
 			NO_QUESTION,
@@ -421,10 +426,11 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_set,
 		.brief = "change settings, memory or CPUs of a VM",
-		.help = "Changes a VM's settings; either all changes are applied or none. Set "
-			"memory and vcpus in a separate command. Where possible they change while "
-			"the VM runs; the output shows what has to wait for the next start. Set "
-			"boot in a separate command too; it takes effect at the next start.",
+		.help = "Changes a VM's settings; either all changes are applied or none. memory= "
+			"and vcpus= cannot be combined with other settings. Where possible these "
+			"two change while the VM runs; the output shows what has to wait for the "
+			"next start. boot= also needs a separate command, and takes effect at the "
+			"next start.",
 		.example = "  clusterctl vm set web1 priority=high owners=n1,n2 stop_timeout=90s\n"
 			   "  clusterctl vm set web1 memory=8G vcpus=4",
 	},
@@ -457,8 +463,8 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "size", "SIZE", "create the file with this size, like 20G", CLI_SIZE },
 			{ "format", "raw|qcow2",
-			  "file format (default: from the file name, otherwise raw; for "
-			  "VOLUME:SIZE, the setting vm.disk_format)" },
+			  "file format (default for a file: according to its name, or else raw; "
+			  "default for VOLUME:SIZE: the setting vm.disk_format)" },
 			{ "target", "TARGET",
 			  "device name in the guest, like vdb (default: the next free name)" },
 			{ "readonly", NULL, "attach the disk read-only" },
@@ -600,7 +606,8 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "stop", NULL,
 			  "power the VM off if it is running, and start it afterwards" },
-			{ "cold", NULL, "do not use the snapshot's memory" },
+			{ "cold", NULL,
+			  "do not restore the memory that was saved with the snapshot" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},

@@ -4,8 +4,8 @@
 
 #define FROM_DIRECTORY                                                                             \
 	{                                                                                          \
-		"from", "DIR", "use this backup store, or a VM's or restore point's directory in " \
-			"a backup store", CLI_FILE \
+		"from", "DIR", "use this backup store, or the directory of one VM or one restore " \
+			"point in a backup store", CLI_FILE \
 	}
 
 static const struct cli_command commands[] = {
@@ -68,8 +68,8 @@ static const struct cli_command commands[] = {
 			{ "volume", "VOLUME", "put the disks on this volume (default: where they "
 					      "were)", CLI_VOLUME },
 			{ "trust", NULL,
-			  "do not check which of a node's files, sockets, programs and secrets the "
-			  "restored definition uses" },
+			  "do not check which files, sockets, programs and secrets the restored "
+			  "VM's definition uses on a node" },
 			FROM_DIRECTORY,
 			ONLY_PLAN,
 			NO_QUESTION,
@@ -105,8 +105,9 @@ static const struct cli_command commands[] = {
 		.brief = "test whether a backup boots",
 		.help = "Verifies the checksums of a restore point, by default the newest, and "
 			"boots a copy of it on this node, without a network. The test boot passes "
-			"if the guest agent answers. The exit status is 1 if the test fails, and 6 "
-			"if the guest has no agent; a screenshot is then saved.",
+			"if the guest agent answers. The exit status is 1 if the test fails. If "
+			"the guest has no agent, the exit status is 6, and a screenshot is saved "
+			"for you to check.",
 		.example = "  clusterctl vm backup verify web1\n"
 			   "  clusterctl vm backup verify web1 2026-12-21 --sums",
 	},
@@ -121,9 +122,9 @@ static const struct cli_command commands[] = {
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_backup_mount,
 		.brief = "mount a backup to access the guest's files",
-		.help = "Mounts the guest's files from a restore point, by default the newest, "
-			"read-only on an empty directory on this node. This requires the "
-			"guestmount package.",
+		.help = "Mounts the guest's files from a restore point, by default the newest. The "
+			"mount is read-only, and needs an empty directory on this node. The "
+			"guestmount package must be installed.",
 		.example = "  clusterctl vm backup mount web1 /mnt/old\n"
 			   "  clusterctl vm backup mount web1 2026-12-21 /mnt/old",
 	},

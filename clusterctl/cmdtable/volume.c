@@ -5,7 +5,8 @@
 static const struct cli_key volume_keys[] = {
 	{ "user", "NAME", "CHAP user name for logging in to the array; empty: none" },
 	{ "array_failover", "SECONDS",
-	  "how long the array may be unreachable before guests see errors, 5 to 600", CLI_SECONDS },
+	  "how long the array may be unreachable before guests see errors, 5 to 600 seconds",
+	  CLI_SECONDS },
 	{ "portals", "ADDRESS:PORT,...",
 	  "full list of iSCSI portals; applied once each node has tested them" },
 	{ "drop", "VM/FILE", "delete a disk that no longer belongs to any VM (lvm)" },
@@ -93,9 +94,9 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
 		.run = cmd_volume_vms,
 		.brief = "list VMs on a volume that are not in the cluster",
-		.help = "Lists the directories on a volume whose disks do not belong to any VM in "
-			"the cluster, and shows the commands to add each one as a VM. It changes "
-			"nothing.",
+		.help = "Searches a volume for directories with disks that do not belong to any VM "
+			"in the cluster. For each directory, it shows the commands that add it as "
+			"a VM. It changes nothing.",
 		.example = "  clusterctl volume vms old",
 	},
 	{
@@ -163,8 +164,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
 		.options = {
 			{ "take-over", NULL,
-			  "after a new cluster was forced, take the volume over from the old "
-			  "cluster" },
+			  "take the volume over from the old cluster after a recovery (clusterd "
+			  "--force-new-cluster or --restore)" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_volume_online,

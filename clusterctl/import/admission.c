@@ -45,12 +45,13 @@ void admission_say_losses(const char *before, const char *after)
 static void say_refused(const struct admission *admission, const struct buf *refused)
 {
 	say_list(admission->origin == ADMISSION_PEER
-			 ? "These parts are left out, because a peer's VM must not use a node's "
-			   "files, sockets, devices or programs, or contain unrecognized parts. "
-			   "You can add them with clusterctl vm edit:"
+			 ? "These parts are left out, because they are not recognized, or would "
+			   "give a peer's VM access to a node's files, sockets, devices or "
+			   "programs. You can add them with clusterctl vm edit:"
 			 : "These parts are left out, because they are not recognized, or use a "
-			   "file, socket, device or program of a node or another VM. Add them "
-			   "afterwards with clusterctl vm edit, or keep them with --trust:",
+			   "file, socket, device or program that belongs to a node or another VM. "
+			   "Add them afterwards with clusterctl vm edit, or keep them with "
+			   "--trust:",
 		 refused);
 }
 

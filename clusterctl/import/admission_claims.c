@@ -177,9 +177,9 @@ static struct ctl_error claim_refusal(const struct admission *admission, const s
 		way = mem_strdup("If you are sure that the VM should have this access, repeat the "
 				 "command with --trust");
 	else if (claim->kind == CLAIM_SECRET)
-		way = mem_printf("To let this VM use the secret, define it on each node of the "
-				 "receiving site with <description>for VM %s</description>, and "
-				 "refer to it by its UUID", admission->uuid);
+		way = mem_printf("To let this VM use the secret, define the secret on each node of "
+				 "the receiving site with <description>for VM %s</description>, "
+				 "and refer to the secret by its UUID", admission->uuid);
 	else
 		way = mem_strdup("This is not allowed for a peer's VM");
 	text = mem_printf("%s is refused: %s. %s", claim->holder, why, way);

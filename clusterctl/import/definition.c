@@ -129,8 +129,8 @@ static bool is_intended(const struct import *import, const struct foreign *forei
 			     &unknown);
 	if (!unknown.len || cli_has(import->call, "yes"))
 		return true;
-	ctl_say("The definition refers to files on this machine that may not belong to the VM, "
-		"which would get a copy of them: %s",
+	ctl_say("The definition refers to files on this machine that may not belong to the VM. The "
+		"VM would get a copy of them: %s",
 		buf_str(&unknown));
 	return cli_has(import->call, "print") ||
 	       (confirm_can_ask("--yes") && confirm_ask("Copy these files into the guest?", NULL));
@@ -365,8 +365,9 @@ bool import_can_start(const struct import *import, const struct foreign *foreign
 	if (*kernel && !is_here(kernel))
 		buf_printf(&why,
 			   "the VM boots the kernel %s from the source host: put the kernel and "
-			   "its <initrd> on a volume and update their paths, or remove them and "
-			   "<cmdline> if the disk has a boot loader",
+			   "its <initrd> on a volume and update their paths in the definition. If "
+			   "the disk has a boot loader, you can remove <kernel>, <initrd> and "
+			   "<cmdline> instead",
 			   kernel);
 	else if (domain_import_check(foreign, &import->home, &why) == 0)
 		return true;

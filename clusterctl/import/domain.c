@@ -154,17 +154,18 @@ static bool check_tpm(const struct adoption *adoption, const char *xml, struct c
 	else if (domain_import_loses_tpm(foreign))
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"%s has a TPM whose state libvirt would delete when it stops as a cluster "
-			"VM: shut it down, add persistent_state='yes' to the <backend> of its "
-			"<tpm> with virsh edit, start it, and then import it",
+			"%s has a TPM, and after the import libvirt would delete the TPM state "
+			"when the VM stops. Shut the VM down, and use virsh edit to add "
+			"persistent_state='yes' to the <backend> of its <tpm>. Then start the VM "
+			"and import it",
 			adoption->name);
 	else if (strstr(xml, "<tpm") && field_is(adoption->domain, "state", "off") &&
 		 !is_bound(adoption->import->call))
 		*ret_error = ctl_error_make(
 			EXIT_FAILED, "invalid",
-			"the TPM state of %s exists only on %s, so it would get an empty TPM on "
-			"another node: start it before you import it, or use --set owners=%s until "
-			"it has run once",
+			"the TPM state of %s exists only on %s, so the VM would get an empty TPM "
+			"on another node: start the VM before you import it, or use --set "
+			"owners=%s until it has run once",
 			adoption->name, adoption->node, adoption->node);
 	else
 		return true;

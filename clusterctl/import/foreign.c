@@ -108,8 +108,8 @@ static void explain_missing(const struct reading *reading, const struct buf *mis
 
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "invalid",
-		"the disks of %s were not found %s it: %s; copy them here%s, or list them after it "
-		"on the command line, in this order",
+		"the disks of %s were not found %s it: %s. Copy them here%s, or add their paths to "
+		"the command line, in this order",
 		reading->path, where, buf_str(missing),
 		reading->brought == BROUGHT_PROXMOX
 			? " (on the source host, pvesm path STORAGE:NAME shows a disk's path, and "
@@ -128,8 +128,9 @@ static bool take_named(struct reading *reading, struct ctl_error *ret_error)
 	if (n == reading->described.disks_n && !cli_word(call, n + 1))
 		return true;
 	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-				    "%s describes %zu disks: list that many after it on the "
-				    "command line, or none if they are in the same directory",
+				    "%s describes %zu disks: list all of them after that file on "
+				    "the command line. If they are in the same directory as the "
+				    "file, you can omit the list",
 				    reading->path, reading->described.disks_n);
 	return false;
 }
@@ -148,8 +149,8 @@ static bool disks_are_distinct(const struct reading *reading, struct ctl_error *
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "invalid",
 				"disks %s (%s) and %s (%s) would both be copied from %s: provide a "
-				"file for each, and list all disks after %s, in the order used in "
-				"that file",
+				"separate image for each. On the command line, list all images "
+				"after %s, in the order in which it describes the disks",
 				disks[j].label, disks[j].file, disks[i].label, disks[i].file,
 				files[i].path, reading->path);
 			return false;

@@ -154,8 +154,8 @@ bool import_choose_volume(struct import *import, const char *name, struct ctl_er
 		}
 	if (import->volume && !has_files)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "volume %s cannot hold files, which an import needs: "
-					    "choose another type of volume", name);
+					    "volume %s cannot hold files, but imported disks must "
+					    "be files: choose another type of volume", name);
 	if (import->volume)
 		return has_files;
 	if (n == 0)
@@ -307,9 +307,9 @@ bool import_find_bridge(const struct import *import, const char *network, const 
 					    network, trunk);
 	else
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "the VM has a network card on '%s', which no node has: "
-					    "choose a bridge for it with --network BRIDGE; "
-					    "available bridges: %s",
+					    "the VM has a network card on '%s', a network that no "
+					    "node has: choose a bridge for the card with --network "
+					    "BRIDGE; available bridges: %s",
 					    network, names);
 	return false;
 }
@@ -325,8 +325,9 @@ void import_say_vlan(const struct import *import, const char *bridge, uint32_t v
 	ctl_say("- its network card on %s stays in VLAN %u", bridge, (unsigned)vlan);
 	if (!filters)
 		ctl_say("Warning: VLAN filtering is not enabled for %s on any node, so the VM "
-			"cannot start: enable it, or, if %s itself is in VLAN %u, remove the tag "
-			"with clusterctl vm nic set NAME vlan=none.",
+			"cannot start: enable it on that bridge. If %s itself is already in VLAN "
+			"%u, remove the card's tag instead with clusterctl vm nic set NAME "
+			"vlan=none.",
 			bridge, bridge, (unsigned)vlan);
 }
 

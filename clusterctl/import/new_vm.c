@@ -149,8 +149,8 @@ static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 	if (able && has_disk && !*ret && wanted && strcmp(wanted, "uefi") == 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "UEFI keeps its variables in a file, but no volume can "
-					    "hold files: add one that can (dir:, nfs: or a LUN "
-					    "with GFS2), or use --firmware bios");
+					    "hold files: add a dir:, nfs: or GFS2 volume, or use "
+					    "--firmware bios");
 		return false;
 	}
 	if (able && has_disk && !*ret && !wanted)

@@ -311,8 +311,8 @@ static bool may_go_on(struct setup *setup, const json_t *wanted, struct ctl_erro
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "exists",
 		"a different setup was started on this machine and has not finished: continue it "
-		"with %s. If it was never in use, you can start over: stop clusterd, move its "
-		"database away (mkdir %s/old && mv %s/cluster.db* %s/old/), and repeat this "
+		"with %s. If that setup was never in use, you can start over: stop clusterd, move "
+		"its database away (mkdir %s/old && mv %s/cluster.db* %s/old/), and repeat this "
 		"command",
 		command, dir, dir, dir);
 	return false;

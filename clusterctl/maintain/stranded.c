@@ -106,9 +106,9 @@ bool stranded_is_none(struct turn *turn, const json_t *before, const json_t *own
 	if (more)
 		buf_printf(&names, " and %zu more (clusterctl cpu list)", more);
 	return !first ||
-	       turn_fail(turn, "the update removed features that running guests use, so these VMs "
+	       turn_fail(turn, "the update removed features that running VMs use, so these VMs "
 			 "cannot migrate to a patched node: %s. Either restart each of them with "
 			 "clusterctl vm stop and clusterctl vm start, or undo the update on %s. "
-			 "For %s, %s %s", buf_str(&names), turn_name(turn),
+			 "Reason for %s: %s %s", buf_str(&names), turn_name(turn),
 			 field_text(first, "name"), turn_name(turn), field_text(first, "why"));
 }

@@ -589,7 +589,8 @@ static void read_rule(struct reader *r, const json_t *rule, struct plan_rule *re
 	ret->by_domain = json_strict_true(&r->strict, rule, "by_domain", false);
 	ret->most = (uint32_t)json_strict_number(&r->strict, rule, "most", 1, RULE_MOST_MAX, 0);
 	if (kind > 0 && (ret->by_domain || ret->most))
-		json_strict_fault(&r->strict, "by_domain and most are valid only if kind is apart");
+		json_strict_fault(&r->strict,
+				  "'by_domain' and 'most' are valid only if 'kind' is 'apart'");
 	add_members(r, rule, member);
 	for (size_t v = 0; v < vms_n; v++)
 		if (member[v])

@@ -28,12 +28,12 @@ static void report_test_passed(const json_t *operation, const char *how, bool lo
 		   *text = field_text(operation, "text");
 
 	if (!*device)
-		ctl_say("A device that has since been removed: %s was %s (%s); at that time, it "
-			"could have proved that %s was dead after a failure",
+		ctl_say("A device that has since been removed: %s was %s (%s); at that time, the "
+			"device was able to confirm a power-off of %s",
 			node, text, how, node);
 	else if (looks_back)
-		ctl_say("%s: %s was %s (%s); at that time, the device could have proved that %s "
-			"was dead after a failure", device, node,
+		ctl_say("%s: %s was %s (%s); at that time, the device was able to confirm a "
+			"power-off of %s", device, node,
 			text, how, node);
 	else
 		ctl_say("%s: %s is %s (%s); after a failure, the device can prove that %s is dead",

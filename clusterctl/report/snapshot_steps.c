@@ -13,7 +13,7 @@
 #define STEP(...) json_array_append_new(steps, json_sprintf(__VA_ARGS__))
 
 static const char parked_step[] =
-	"The VM is started with its vCPUs paused for this operation, and powered off again "
+	"The VM will be started with its vCPUs paused for this operation, and powered off again "
 	"afterwards.";
 
 /* "PATH (3 MiB)"; the caller frees it. */
@@ -46,18 +46,19 @@ static void step_of_taking(json_t *steps, const json_t *vm, bool memory, bool fr
 	if (is_parked_for_it(vm))
 		STEP("%s", parked_step);
 	else if (memory)
-		STEP("The guest is paused while its memory is saved to a file of up to about %s.",
+		STEP("The guest will be paused while its memory is saved to a file of up to about "
+		     "%s.",
 		     text_format_mib(size, (uint64_t)mib));
 	else if (!field_is(vm, "state", "running"))
-		STEP("The guest stays paused; the snapshot is crash-consistent, as after a power "
-		     "failure.");
+		STEP("The guest will stay paused; the snapshot will be crash-consistent, as after "
+		     "a power failure.");
 	else if (freeze)
-		STEP("If a guest agent is running, the guest's file systems are frozen for a "
-		     "moment; otherwise the snapshot is crash-consistent, as after a power "
+		STEP("If a guest agent is running, the guest's file systems will be frozen for a "
+		     "moment; otherwise the snapshot will be crash-consistent, as after a power "
 		     "failure.");
 	else
-		STEP("The guest keeps running; the snapshot is crash-consistent, as after a power "
-		     "failure.");
+		STEP("The guest will keep running; the snapshot will be crash-consistent, as after "
+		     "a power failure.");
 }
 
 bool snapshot_steps_may_fit(const json_t *vm, struct ctl_error *ret_error)
@@ -98,11 +99,11 @@ void snapshot_steps_add(json_t *steps, const json_t *vm, bool memory, bool freez
 		    strncmp(field_text(disk, "target"), "fd", 2) == 0)
 			continue;
 		image = path_with_size(field_text(disk, "source"));
-		STEP("%s: %s stays unchanged; all writes go to a new qcow2 image next to it, which "
-		     "can grow as large as the disk.", field_text(disk, "target"), image);
+		STEP("%s: %s will stay unchanged; all writes will go to a new qcow2 image next to "
+		     "it, which can grow as large as the disk.", field_text(disk, "target"), image);
 	}
-	STEP("The VM's definition and any UEFI variables are copied to the directory of the first "
-	     "of these images.");
+	STEP("The VM's definition and any UEFI variables will be copied to the directory that "
+	     "holds the first image listed above.");
 	step_of_taking(steps, vm, memory, freeze);
 }
 
@@ -111,7 +112,7 @@ static void step_of_deleting(json_t *steps, const char *path, const char *what)
 	_cleanup_(freep) char *file = *path ? path_with_size(path) : NULL;
 
 	if (file)
-		STEP("%s is deleted: %s.", file, what);
+		STEP("%s will be deleted: %s.", file, what);
 }
 
 static void steps_of_dropping(json_t *steps, const json_t *snapshot)
@@ -141,30 +142,32 @@ static void steps_of_merging(json_t *steps, const json_t *vm, const json_t *snap
 	json_array_foreach(json_object_get(snapshot, "layers"), i, layer) {
 		_cleanup_(freep) char *top = path_with_size(field_text(layer, "top"));
 
-		STEP("%s: %s is merged into %s (which may grow by that amount) and then deleted.",
+		STEP("%s: %s will be merged into %s (which may grow by that amount) and then "
+		     "deleted.",
 		     field_text(layer, "target"), top, field_text(layer, "below"));
 		changes_images |= guest_writes_to(vm, field_text(layer, "top"));
 	}
 	if (is_parked_for_it(vm))
 		STEP("%s", parked_step);
 	else if (!field_is(vm, "state", "running"))
-		STEP("The guest stays paused.");
+		STEP("The guest will stay paused.");
 	else if (changes_images)
-		STEP("The guest keeps running, and is paused briefly at the end of each disk's "
-		     "merge. If it writes faster than the merge, the pause can last up to its "
-		     "downtime setting.");
+		STEP("The guest will keep running, but will be paused briefly at the end of each "
+		     "disk's merge. If the guest writes faster than the data is merged, the pause "
+		     "can last as long as downtime= allows.");
 	else
-		STEP("The guest keeps running and is not paused.");
+		STEP("The guest will keep running and will not be paused.");
 }
 
 void snapshot_steps_remove(json_t *steps, const json_t *vm, const json_t *snapshot, bool forget)
 {
 	if (forget)
-		STEP("Nothing is merged, and the disk images are kept.");
+		STEP("Nothing will be merged, and the disk images will be kept.");
 	else
 		steps_of_merging(steps, vm, snapshot);
 	steps_of_dropping(steps, snapshot);
-	STEP("%s keeps all its data, but can no longer be reverted to %s.", field_text(vm, "name"),
+	STEP("%s will keep all its data, but you will no longer be able to revert it to %s.",
+	     field_text(vm, "name"),
 	     field_text(snapshot, "name"));
 }
 
@@ -187,7 +190,7 @@ void snapshot_steps_revert(json_t *steps, const json_t *vm, const json_t *snapsh
 			steps_of_dropping(steps, one);
 	}
 	json_array_foreach(json_object_get(snapshot, "layers"), l, layer)
-		STEP("%s: a new, empty qcow2 image is created on top of %s.",
+		STEP("%s: a new, empty qcow2 image will be created on top of %s.",
 		     field_text(layer, "target"),
 		     field_text(layer, "below"));
 }

@@ -111,9 +111,9 @@ static bool has_kernel(const struct restore *restore, struct ctl_error *ret_erro
 				    !strstr(restore->import.xml, "<initrd>")))) {
 		site_refuse(ret_error, "invalid",
 			    "the VM boots the kernel %s, but a peer's VM is not allowed to use "
-			    "that file or its <initrd>. Both must be at this site, in the same "
-			    "directory on a volume, outside any VM's directory, and must be a "
-			    "kernel and a cpio archive or compressed file", wanted);
+			    "that file or its <initrd>. Put both in the same directory on a volume "
+			    "at this site, outside any VM's directory. The kernel must be a kernel "
+			    "image, and the initrd a cpio archive or compressed file", wanted);
 		return restore_offer_trust(restore, ret_error);
 	}
 	return !*given || access(given, F_OK) == 0 ||
@@ -188,11 +188,11 @@ bool arrival_could_start(struct ctl *ctl, const json_t *verdict, struct ctl_erro
 		return false;
 	if (json_is_object(json_object_get(json_object_get(status, "cluster"), "halt")))
 		return site_refuse(ret_error, "wrong-state",
-				   "the VM would not start, because that cluster is stopped: run "
+				   "the VM cannot start, because that cluster is stopped: run "
 				   "clusterctl cluster start there");
 	/* A plan that leaves the VM waiting is no refusal, and only its text tells. */
 	return !strstr(text, " would wait ") ||
-	       site_refuse(ret_error, "no-capacity", "the VM would not start: %.*s",
+	       site_refuse(ret_error, "no-capacity", "the VM cannot start: %.*s",
 			   (int)(rest ? (size_t)(rest - text) : strlen(text)), text);
 }
 

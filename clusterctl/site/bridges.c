@@ -52,8 +52,8 @@ char *bridges_of_call(const struct cli_call *call, struct ctl_error *ret_error)
 		if (!is_good) {
 			*ret_error =
 				ctl_error_make(EXIT_USAGE, "invalid",
-					       "--bridge must be a pair like br7=br0, with each "
-					       "bridge of a site used only once, not '%s'",
+					       "--bridge must be a pair like br7=br0, not '%s'; "
+					       "each bridge of a site can be in only one pair",
 					       text);
 			return NULL;
 		}

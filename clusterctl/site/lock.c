@@ -15,7 +15,7 @@
 static const struct {
 	const char *file, *work;
 } locks[] = {
-	[SITE_LOCK_SWITCH] = { ".lock-switch", "another switch of the VM is in progress" },
+	[SITE_LOCK_SWITCH] = { ".lock-switch", "another replica switch of the VM is in progress" },
 	[SITE_LOCK_TAKEOVER] = { BACKUP_TAKEOVER_LOCK, "the VM is being taken over" },
 	[SITE_LOCK_STANDBY] = { ".lock-standby", "its standby disks are being written" },
 	[SITE_LOCK_POINTS] = { NULL, "old restore points of the VM are being removed" },

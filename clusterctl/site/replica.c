@@ -125,7 +125,8 @@ bool replica_can_sync(const json_t *vm, const char *peer, struct ctl_error *ret_
 				   peer ? peer : "", name);
 	if (replica_side_is(vm, "away"))
 		return site_refuse(ret_error, "wrong-state",
-				   "%s is away: its restore points are created at the other site",
+				   "%s is away at the other site, so its restore points are "
+				   "created there",
 				   name);
 	json_array_foreach(replicas_of(vm), i, replica)
 		if (is_meant(replica, peer))

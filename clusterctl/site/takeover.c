@@ -283,9 +283,9 @@ static bool await_old_vm(struct takeover *takeover, struct ctl_error *ret_error)
 	return site_refuse(
 		ret_error, "wrong-state",
 		"the old VM %s has snapshots or saved memory, which are only valid with its old "
-		"disks. Remove them with clusterctl vm snapshot remove %s SNAPSHOT (vm stop "
-		"--force discards the memory, unless the VM has failed), or remove that VM with "
-		"clusterctl vm remove %s, which keeps its disks",
+		"disks. Remove snapshots with clusterctl vm snapshot remove %s SNAPSHOT. Discard "
+		"saved memory with vm stop --force (not possible for a failed VM). Alternatively, "
+		"remove the old VM with clusterctl vm remove %s, which keeps its disks",
 		name, name, name);
 }
 
@@ -345,7 +345,8 @@ static bool define_vm(struct takeover *takeover, struct ctl_error *ret_error)
 		return false;
 	if (!is_away(takeover->vm))
 		return site_refuse(ret_error, "wrong-state",
-				   "%s was kept with its old disks by replica stay in the meantime",
+				   "replica stay was run in the meantime, so %s was kept with its "
+				   "old disks",
 				   takeover->copy->name);
 	if (field_true(takeover->note, "adds") && note_is_of_vm(takeover))
 		return true;
@@ -599,8 +600,9 @@ bool takeover_has_spared(const struct site *site, const json_t *vm, struct ctl_e
 		if (field_lists(made_before(&takeover), field_text(disk, "source")))
 			return site_refuse(ret_error, "wrong-state",
 					   "%s no longer uses its old disks; it uses %s from an "
-					   "unfinished takeover: repeat the switch at the other "
-					   "site, or run clusterctl replica failover %s here", name,
+					   "unfinished takeover: repeat clusterctl replica switch "
+					   "at the other site, or run clusterctl replica failover "
+					   "%s here", name,
 					   field_text(disk, "source"), name);
 	return true;
 }

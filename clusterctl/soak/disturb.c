@@ -76,8 +76,9 @@ static void judge_latency(struct soak *soak, const char *route, const struct rin
 		soak_fault(soak, "Corosync stopped on %s while %s",
 			   field_text(soak->plan->self, "name"), route);
 	else if (latency->longest_ms >= latency->token_ms / 2)
-		soak_fault(soak, "Corosync was delayed by %s while %s, and declares a node lost "
-			   "after %s: set migration.network or migration.bandwidth_mib_s",
+		soak_fault(soak, "Corosync was delayed by %s while %s; after a delay of %s it "
+			   "declares a node lost: set migration.network or "
+			   "migration.bandwidth_mib_s",
 			   TIME(latency->longest_ms), route, TIME(latency->token_ms));
 }
 

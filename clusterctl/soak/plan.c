@@ -193,8 +193,8 @@ static bool risks_no_vm(struct ctl *ctl, const char *node, const char *uuid,
 	json_array_foreach(vms, i, vm)
 		if (!soak_owns(uuid, field_text(vm, "uuid")))
 			return REFUSE("no fence device has powered off %s yet, and a miswired one "
-				      "would take down your VMs: run clusterctl validate fencing "
-				      "--switch %s first", node, node);
+				      "could power off a node that runs your VMs: run clusterctl "
+				      "validate fencing --switch %s first", node, node);
 	return true;
 }
 
@@ -333,8 +333,9 @@ json_t *soak_plan_describe(const struct soak_plan *plan)
 		SAY("Only one node takes part, so migration is NOT TESTED. The soak test lasts %s.",
 		    TIME(plan->for_ms));
 	json_array_foreach(plan->cuts, i, node)
-		SAY("%s WILL BE POWERED OFF by %s every %s, with everything that runs on it, "
-		    "except while it has another VM or is working on a backup.",
+		SAY("%s WILL BE POWERED OFF by %s every %s, with everything that runs on it. A "
+		    "power cut is skipped if the node has a VM other than the test guests, or is "
+		    "working on a backup.",
 		    field_text(node, "name"),
 		    field_text(node, "device"), TIME(plan->cut_every_ms));
 	SAY("%s", json_array_size(plan->cuts)

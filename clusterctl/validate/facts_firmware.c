@@ -47,7 +47,7 @@ static void add_missing_firmware(const json_t *vm, const json_t *lacks, struct f
 			     "the firmware that it is running with, %s, is missing", runs);
 	else if (text_is_listed(lacks, template) && !field_number(vm, "last_node"))
 		findings_add(findings, "vm-firmware", name,
-			     "%s is missing, which its first start needs to create the UEFI "
+			     "%s is missing; the VM's first start needs it to create the UEFI "
 			     "variables",
 			     template);
 }

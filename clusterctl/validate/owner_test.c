@@ -183,7 +183,8 @@ static void owner_test_visit_nodes(struct owner_test *owner_test, json_t *rows)
 		if (goes_on)
 			goes_on = owner_test_test_node(owner_test, node, rows);
 		else
-			leave_out(owner_test, node, "the previous node did not become the owner",
+			leave_out(owner_test, node,
+				  "the node tested before this one did not become the owner",
 				  rows);
 	}
 	owner_test_test_node(owner_test, owner, rows);

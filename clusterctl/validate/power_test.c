@@ -28,8 +28,8 @@ static int confirm_power_test(struct ctl *ctl, const char *node, const char *wha
 	}
 	if (!confirm_can_ask(option))
 		return EXIT_FAILED;
-	ctl_say("%s %s. No VM that the cluster manages is on it; everything else that runs there "
-		"will be killed, including VMs with managed=no", node, what);
+	ctl_say("%s %s. No VM that the cluster manages is on the node. Anything else that runs "
+		"there will be killed, including VMs with managed=no", node, what);
 	return confirm_ask("Type the name of the node again to confirm",
 			   node) ? EXIT_OK : EXIT_FAILED;
 }

@@ -62,9 +62,9 @@ static bool cd_is_no_disk(struct ctl *ctl, const char *link, const char *path,
 					continue;
 				*ret_error = ctl_error_make(
 					EXIT_FAILED, "invalid",
-					"%s points to an image that belongs to disk %s of %s, and "
-					"a CD drive would lock that VM out of it: insert a copy "
-					"instead",
+					"%s points to an image that belongs to disk %s of %s. A CD "
+					"drive would lock the image, so that VM could not use it: "
+					"insert a copy instead",
 					link, field_text(disk, "target"), field_text(vm, "name"));
 				return false;
 			}

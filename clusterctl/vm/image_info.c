@@ -111,9 +111,9 @@ static int add_part(struct image *image, const char *other, struct buf *why)
 	if (!is_beside(image->path, other))
 		return image_refuse(
 			why,
-			"the image keeps its data in %s, which is not in the same directory, and "
-			"could expose other files that way; if the reference is correct, put both "
-			"files in one directory",
+			"the image keeps its data in %s, which is not in the same directory. Such "
+			"a reference could expose other files; if it is correct, put both files in "
+			"one directory",
 			other);
 	if (image->parts_n == PARTS_MAX)
 		return image_refuse(why, "it consists of more than %d files", PARTS_MAX);
@@ -426,8 +426,8 @@ static int read_one(const char *path, const char *format, const struct span *spa
 	if (vhd == VHD_CHANGES)
 		return image_refuse(
 			why, "the image contains only the changes since a checkpoint or snapshot: "
-			"delete those on the source host, which merges them into one disk, and "
-			"import that disk");
+			"delete the VM's checkpoints or snapshots on the source host to merge them "
+			"into one disk, and import that disk");
 	if (!span->size && check_whole(path, why) < 0)
 		return -EINVAL;
 	r = ask_info(path, vhd ? "vpc" : format, span, &image, why);

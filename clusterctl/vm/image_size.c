@@ -74,8 +74,8 @@ static void show_reserving(const char *path, uint64_t done, uint64_t total, uint
 
 	text_format_ms(left, left_s * 1000);
 	if (is_first)
-		ctl_say("Reserving %s for %s will take about %s more, because this file system has "
-			"to write all of it. A thin disk avoids this wait.",
+		ctl_say("Reserving %s for %s will take about %s more, because this file system can "
+			"reserve space only by writing to it. A thin disk avoids this wait.",
 			text_format_bytes(size, total), strrchr(path, '/') + 1, left);
 	if (isatty(STDERR_FILENO))
 		fprintf(stderr, "\r\033[K%d %%, %s left", (int)(done / (total / 100)), left);

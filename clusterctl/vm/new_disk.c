@@ -153,7 +153,7 @@ static bool disk_read_option(char *word, struct new_disk *disk, struct ctl_error
 	if (strcmp(word, "format") == 0)
 		spelling_explain("format", value ? value : "", formats, ARRAY_SIZE(formats), &why);
 	else if (strcmp(word, "thin") == 0)
-		buf_printf(&why, "thin must be yes or no, not '%s'", value);
+		buf_printf(&why, "thin= must be yes or no, not '%s'", value);
 	else
 		spelling_explain("an option after the disk size", word, keys, ARRAY_SIZE(keys),
 				 &why);

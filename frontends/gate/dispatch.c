@@ -118,7 +118,7 @@ int gate_route_read(struct call *call)
 	call->plan = field_true(call->query, "plan");
 	call->wait_s = (uint64_t)field_number(call->query, "wait");
 	if (call->wait_s > GATE_WAIT_MAX_S)
-		return call_fail(call, "bad-request", "wait must be at most %d", GATE_WAIT_MAX_S);
+		return call_fail(call, "bad-request", "'wait' must be at most %d", GATE_WAIT_MAX_S);
 	/* A condition that is ignored would let through the change that it is to prevent. */
 	if (call_header(call, "if-match") && route->serve != gate_serve_put_vm)
 		return call_fail(call, "bad-request",

@@ -3,7 +3,7 @@
 
 #define FIELDS(...) (const struct route_field[]){ __VA_ARGS__, { 0 } }
 #define PLAN { "plan", "boolean", "only show what would happen" }
-#define BRIEF { "brief", "boolean", "only the fields that watch returns" }
+#define BRIEF { "brief", "boolean", "only the fields that a 'watch' request returns" }
 #define READ(verb, ...) { "GET", "/v1/" verb, gate_serve_read, verb, __VA_ARGS__ }
 
 static const struct route_field changing[] = {

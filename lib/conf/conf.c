@@ -144,7 +144,7 @@ static const char *take_log_level(struct conf *conf, const char *value)
 static const char *take_read_access(struct conf *conf, const char *value)
 {
 	if (strcasecmp(value, "all") != 0 && strcasecmp(value, "group") != 0)
-		return "specify all, or group for members of the group clusterd";
+		return "specify 'all' (all users) or 'group' (members of the group clusterd)";
 	conf->read_all = strcasecmp(value, "all") == 0;
 	return NULL;
 }

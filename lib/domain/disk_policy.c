@@ -59,9 +59,9 @@ static int check_errors(const xmlNode *disk, const char *name, struct buf *why)
 	buf_reset(why);
 	buf_printf(why,
 		   "disk %.40s is on a volume and has %s='%.20s': the guest would get I/O errors "
-		   "while the storage is unavailable or full, which would damage its file system; "
-		   "omit the attribute, or use 'stop', which pauses the guest and resumes it "
-		   "automatically",
+		   "while the storage is unavailable or full, which would damage the guest's file "
+		   "system; omit the attribute, or use 'stop', which pauses the guest and resumes "
+		   "it automatically",
 		   dom_of(disk, "target", "dev"), name, policy);
 	return -EINVAL;
 }

@@ -68,7 +68,8 @@ static void leave_roms(xmlNode *domain, const struct import_target *home, struct
 
 		if (!path || !*path || file_is_on_volume(home, path))
 			continue;
-		buf_printf(said, "the ROM %s of its <%s> is left out: it gets QEMU's own\n", path,
+		buf_printf(said,
+			   "the ROM %s of its <%s> is left out: the device gets QEMU's own\n", path,
 			   (const char *)at->name);
 		dom_drop_attr(rom, "file");
 		drop_if_empty(rom);

@@ -114,9 +114,9 @@ void hyperv_let_migrate(xmlNode *domain, struct buf *said)
 		doc = doc ?: usual_parts(true);
 		dom_copy_after(hyperv, dom_child(xmlDocGetRootElement(doc), "hyperv"));
 		dom_drop(hyperv);
-		buf_append_str(said, "it gets the usual Hyper-V features instead of all that a "
-			       "node offers (mode='passthrough'), because that mode prevents "
-			       "migration\n");
+		buf_append_str(said, "it gets the usual Hyper-V features instead of "
+			       "mode='passthrough' (all features of the node), because that mode "
+			       "prevents migration\n");
 	}
 	while (is_reenlightened(domain)) {
 		dom_drop(dom_child(hyperv, "reenlightenment"));
@@ -153,7 +153,7 @@ const char *hyperv_migration_obstacle(const char *xml)
 		       "the features individually";
 	case HYPERV_REENLIGHTENED:
 		return "a migration fails once the guest uses the Hyper-V feature reenlightenment: "
-		       "remove that, or give <timer name='tsc'> a frequency";
+		       "remove that feature, or give <timer name='tsc'> a frequency";
 	default:
 		return NULL;
 	}

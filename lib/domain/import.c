@@ -778,9 +778,9 @@ int domain_import_check_copy(const struct foreign *foreign, const char *target, 
 
 	if (below || (own && from && strcmp(from, "raw") != 0))
 		buf_printf(why,
-			   "its disk %s %s %s, which a copy preserves only for a single raw file: "
-			   "put the disk's files on a volume unchanged, and use their paths in the "
-			   "definition",
+			   "its disk %s %s %s; copying such a disk works only for a single raw "
+			   "file: put the disk's files on a volume unchanged, and use their paths "
+			   "in the definition",
 			   target, own ? "is" : "has a backing file that is", own ? own : below);
 	else if (own && format && strcmp(format, "raw") != 0)
 		buf_printf(why,

@@ -98,8 +98,8 @@ static bool has_their_family(const struct join_request *applicant,
 		if (is_ipv6(applicant->links[i]) != is_ipv6(other->links[i]))
 			return admit_refuse(
 				answer,
-				"%s cannot be on the same link as %s of node %s: use --link with "
-				"an %s address",
+				"%s cannot be on the same link as %s of node %s, because a link "
+				"cannot mix IPv4 and IPv6: use --link with an %s address",
 				applicant->links[i], other->links[i], other->name,
 				is_ipv6(other->links[i]) ? "IPv6" : "IPv4");
 	return true;
@@ -238,8 +238,8 @@ enum admission admit(const struct join_request *applicant, const struct admit_cl
 			admit_refuse(
 				&answer,
 				"this machine was already added as %s at %s with the same token: "
-				"join with that name and its links, or first run clusterctl node "
-				"remove %s on the cluster",
+				"join with the same --name and --link as before, or first run "
+				"clusterctl node remove %s on the cluster",
 				node->name, node->address, node->name);
 			return ADMIT_NO;
 		}

@@ -17,8 +17,8 @@ static const struct cause {
 } causes[] = {
 	{ "Is another process using the image", "is in use by another process",
 	  "this VM may be running elsewhere, or a dead node may hold an NFS lock: run virsh list "
-	  "on every node before you kill anything; if it is neither, find the process that has the "
-	  "file open, on any node (fuser -v)", true },
+	  "on every node before you kill anything; failing that, find the process that has the "
+	  "file open (fuser -v on each node)", true },
 	{ "No such file or directory", "does not exist", "mount its storage, or correct its path" },
 	{ "Permission denied", "is not accessible",
 	  "check the owner and mode of the file and its parent directories, and look for AppArmor "

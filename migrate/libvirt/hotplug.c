@@ -136,8 +136,8 @@ static void remove_device(const struct changing *changing)
 	}
 	outcome_set(changing->outcome, OUTCOME_FAILED,
 		    "the guest did not release %s within %d s: the device may be in use, or the "
-		    "guest may still be booting. It may yet be removed; --next-start removes it at "
-		    "the next start",
+		    "guest may still be booting. The guest may release it later; --next-start "
+		    "removes it at the next start",
 		    changing->change->device, STILL_MS / 1000);
 }
 

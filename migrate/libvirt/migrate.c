@@ -786,14 +786,14 @@ static void say_endless(virDomainPtr domain, const struct watcher *w, struct out
 	if (w->aborted == ABORT_HOPELESS && w->move->method.cache)
 		outcome_set(ret, OUTCOME_HOPELESS,
 			    "the guest changes its memory as fast as it is copied: even with "
-			    "XBZRLE the pause could be longer than downtime allows (%s); raise the "
-			    "limit as vm migrate --plan suggests (clusterctl vm set %s "
+			    "XBZRLE the pause could be longer than downtime= allows (%s); raise "
+			    "the limit as vm migrate --plan suggests (clusterctl vm set %s "
 			    "downtime=TIME), or save and restore the VM (vm migrate --quick)",
 			    text_format_ms(limit, w->move->max_blackout_ms), name);
 	else if (w->aborted == ABORT_HOPELESS)
 		outcome_set(ret, OUTCOME_HOPELESS,
 			    "the guest changes its memory as fast as it is copied: the migration "
-			    "needs a pause of %s at %s/s, more than downtime allows (%s); raise "
+			    "needs a pause of %s at %s/s, more than downtime= allows (%s); raise "
 			    "the limit (clusterctl vm set %s downtime=%" PRIu64 "s), or save and "
 			    "restore the VM (vm migrate --quick)",
 			    text_format_ms(pause, w->pause_ms), speed,

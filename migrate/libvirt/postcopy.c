@@ -306,8 +306,8 @@ static bool may_begin(virDomainPtr domain, const struct migration *move, struct 
 	else if (speed && move->max_total_ms &&
 		 dirty_rate_memory(domain) / (speed / 1000 + 1) > move->max_total_ms)
 		outcome_set(ret, OUTCOME_FAILED,
-			    "even post-copy takes longer than migration_timeout allows; raise the "
-			    "limit (clusterctl vm set %s migration_timeout=TIME)",
+			    "even post-copy would take longer than migration_timeout allows; raise "
+			    "the limit (clusterctl vm set %s migration_timeout=TIME)",
 			    virDomainGetName(domain));
 	else
 		return other_backup_spares(virDomainGetConnect(domain), move->uuid, false, ret);

@@ -84,8 +84,8 @@ void tls_limit_say(enum tls_limit_cause cause, bool to_older, enum outcome_code 
 	outcome_set(ret, code,
 		    "%s more than %d GiB over TLS, which can crash QEMU, because %s; or save and "
 		    "restore the VM (vm migrate --quick)",
-		    cause == TLS_LIMIT_POSTCOPY ? "post-copy is not used: nothing could stop it "
-						  "from sending"
+		    cause == TLS_LIMIT_POSTCOPY ? "post-copy is not used: it cannot be cancelled, "
+						  "and might send"
 						: "the migration may have to send",
 		    TLS_POLICY_LIMIT_GIB,
 		    to_older ? "the destination's clusterd is older than 0.2.0: upgrade it first"

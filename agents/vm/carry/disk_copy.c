@@ -136,7 +136,8 @@ int disk_copy_tag(const struct disk_copy *copy, struct buf *why)
 static int say_taken(const Wire__CarriedDisk *disk, struct buf *why)
 {
 	buf_printf(why, "%s already exists and will not be overwritten: choose another node, or "
-		   "move that file away, unless it is the VM's own disk seen through a mount",
+		   "move that file away. Before you move it, check that it is not the VM's own "
+		   "disk on a shared mount",
 		   disk->file);
 	return -EEXIST;
 }
@@ -295,7 +296,8 @@ static int drop_file(const struct disk_copy *copy, size_t at, struct buf *said)
 	if (r < 0)
 		return say_error(said, "read", disk->file, r);
 	if (r == 1 && copy->carry->keeps_both) {
-		done = "was kept, because it may have been used: delete it if it was not";
+		done = "was kept, because it may have been used: delete it if it holds no data "
+		       "that you need";
 	} else if (r == 1) {
 		r = is_locked(disk->file) ? say_error(said, "deleted", disk->file, -EBUSY)
 					  : remove_name(disk->file, disk, said);

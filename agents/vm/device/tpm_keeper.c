@@ -231,7 +231,7 @@ static int keeper_explain(int error, const char *directory, char *ret_why, size_
 	if (error == -ENODATA)
 		snprintf(ret_why, why_size,
 			 "%.300s has no copy of the TPM state, and the VM last ran on another "
-			 "node: it waits for that node, because here it would get an empty TPM",
+			 "node: the VM waits for that node, because here it would get an empty TPM",
 			 directory);
 	else if (error == -EBADMSG)
 		snprintf(ret_why, why_size,

@@ -235,8 +235,8 @@ static void watch_pace(struct merge *merge)
 		outcome_set(
 			&merge->end, OUTCOME_REFUSED,
 			"the guest writes faster than disk %s can be merged, and would have to be "
-			"paused for %s or more: raise its downtime setting, or try again when it "
-			"is idle or stopped",
+			"paused for %s or more: raise the VM's downtime setting, or try again when "
+			"the VM is idle or stopped",
 			merge->layer->target, text_format_ms(need, need_ms));
 }
 

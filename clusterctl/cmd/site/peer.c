@@ -172,7 +172,8 @@ static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_e
 		site_refuse(
 			ret_error, "invalid",
 			"this is the cluster's own token: run the command at the other site. If "
-			"that site has the same secret key, it cannot be a peer");
+			"the token did come from there, both sites have the same secret key and "
+			"cannot be peers");
 	else if (token.is_vault && (cli_has(call, "store") || cli_has(call, "room")))
 		site_refuse(ret_error, "invalid", "a vault does not send restore points: omit --%s",
 			    cli_has(call, "store") ? "store" : "room");

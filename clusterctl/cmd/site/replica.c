@@ -49,8 +49,8 @@ int cmd_replica_protect(struct ctl *ctl, const struct cli_call *call)
 {
 	return ask_of_call(ctl, call, "protect",
 			   "%s belongs to this site. If it is also running at the other site, stop "
-			   "it there and do not run replica protect there; restore points are sent "
-			   "after that");
+			   "it there so that restore points can be sent. Do not run replica "
+			   "protect there");
 }
 
 /* ---- replica sync ---- */
@@ -127,8 +127,8 @@ int cmd_replica_remove(struct ctl *ctl, const struct cli_call *call)
 		ctl_error_free(&error);
 		return ask_of_call(ctl, call, "remove",
 				   "the replica of %s was removed; its restore points are kept at "
-				   "both sites. A peer cluster also keeps the standby disks until "
-				   "you run clusterctl replica remove there");
+				   "both sites. If the peer is a cluster, it also keeps the "
+				   "standby disks until you run clusterctl replica remove there");
 	}
 	if (!copy || (!is_plan && !drop_copy(&site, copy, &error)))
 		return ctl_fail(ctl, &error);
@@ -159,7 +159,8 @@ static bool peer_lets_it_stay(struct site *site, const json_t *vm, struct ctl_er
 						  "uuid", field_text(vm, "uuid")), &answer, &error))
 		return site_refuse(ret_error, "wrong-state",
 				   "%s may be running at the other site, which could not be "
-				   "checked (%s): add --force if you are sure that it is not",
+				   "checked (%s): add --force if you are sure that the VM is not "
+				   "running there",
 				   name, error.text);
 	return !field_true(answer, "claimed") ||
 	       site_refuse(ret_error, "wrong-state",

@@ -32,8 +32,9 @@ static bool ask_other_site(struct ctl *ctl, const struct copy *copy, json_int_t 
 	if (field_is(word, "there", "runs") && !cli_has(ctl->call, "force"))
 		return site_refuse(ret_error, "wrong-state",
 				   "%s is running at %s, which is reachable: run clusterctl "
-				   "replica switch %s there to move it without data loss. If its "
-				   "storage has failed, stop the VM there, or add --force",
+				   "replica switch %s there to move it without data loss. If the "
+				   "storage at that site has failed, stop the VM there, or add "
+				   "--force",
 				   copy->name, peer, copy->name);
 	if (field_is(word, "there", "runs"))
 		ctl_say("%s reports that %s is running there: the VM will run at both sites.", peer,
@@ -99,8 +100,8 @@ static int conclude(struct ctl *ctl, const struct copy *copy, json_t *verdict)
 	if (*problem)
 		ctl_say("%s: the VM did not start: %s", ctl_cli.program, problem);
 	if (!is_plan && !was_done)
-		ctl_say("The VM has no second site until %s is back: to replicate it again, run "
-			"clusterctl replica protect %s",
+		ctl_say("The VM has no second site for now. Once %s is back, replicate the VM "
+			"again with clusterctl replica protect %s",
 			copy_sender(copy), copy->name);
 	return *problem ? EXIT_FAILED : exit;
 }

@@ -26,8 +26,8 @@
 
 #define NOTE ".switch"
 
-#define OFF_ADVICE "the VM may be off: repeat the command, " \
-		   "or run clusterctl replica stay and vm start"
+#define OFF_ADVICE "the VM may be off: repeat the command to continue, or run clusterctl replica " \
+		   "stay and vm start to keep the VM here"
 
 enum { PATIENCE_MS = 300000, HEARING_MS = 20000 };
 
@@ -262,9 +262,9 @@ static void warn_of_vaults(const struct change_of_sides *sides)
 
 	json_array_foreach(replicas_of(sides->vm), i, replica)
 		if (field_true(replica, "vault"))
-			ctl_say("Warning: %s receives no restore points of %s from this site while "
-				"the VM is away: run clusterctl replica add %s --to VAULT at %s to "
-				"send them from there.",
+			ctl_say("Warning: %s receives no restore points of %s while the VM is at "
+				"the other site. To send them from there, run clusterctl replica "
+				"add %s --to VAULT at %s.",
 				field_text(replica, "peer"), sides->name, sides->name,
 				peer_name(sides));
 }
@@ -395,15 +395,16 @@ static int show_plan(struct change_of_sides *sides)
 	if (is_meant_to_run(sides->vm))
 		json_array_append_new(
 			steps,
-			json_sprintf("A restore point of %s is sent, and the VM is shut down.",
+			json_sprintf("A restore point of %s will be sent, and the VM will be shut "
+				     "down.",
 				     sides->name));
 	if (!replica_side_is(sides->vm, "away"))
 		json_array_append_new(steps,
-				      json_string("The VM's final changes are sent. Its disks stay "
-						  "at this site, but it can no longer start "
-						  "here."));
-	json_array_append_new(steps, json_sprintf("%s takes over the VM%s, and sends restore "
-						  "points back.",
+				      json_string("The VM's final changes will be sent. Its disks "
+						  "will stay at this site, but it will no longer "
+						  "be able to start here."));
+	json_array_append_new(steps, json_sprintf("%s then takes over the VM%s, and sends restore "
+						  "points back to this site.",
 						  peer_name(sides),
 						  sides->starts ? ", starts it" : ""));
 	snapshot_steps_say(steps);
@@ -420,8 +421,9 @@ static bool find_sides(struct change_of_sides *sides, struct ctl_error *ret_erro
 
 	if (!sides->ctl->wait) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "this command performs the steps of the switch itself, "
-					    "so it has to wait: omit --no-wait");
+					    "--no-wait cannot be used, because this command "
+					    "carries out each step of the site switch itself: omit "
+					    "--no-wait");
 		return false;
 	}
 	if (!site_open(&sides->site, sides->ctl, ret_error) ||

@@ -351,9 +351,9 @@ static bool warm_check_own_bar(const struct warm *warm, struct ctl_error *ret_er
 	if (!field_true(warm->first, "barred") || field_true(warm->progress, "barred"))
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-				    "%s is blocked from starting on %s, but not by this import; it "
-				    "may already be running elsewhere. If it is not, run this on "
-				    "the source host: %s",
+				    "%s is blocked from starting on %s, but not by this import, so "
+				    "it may already be running elsewhere. If it is not running "
+				    "anywhere, unblock it by running this on the source host: %s",
 				    warm->called, warm->home, field_text(warm->first, "unbar"));
 	return false;
 }
@@ -429,8 +429,9 @@ static void warm_say_next(const struct warm *warm)
 		ctl_say("The disks would be copied to %s; the guest would stay where it is",
 			warm->work);
 	else
-		ctl_say("%s stays on %s. Repeat this command as often as you like; then shut the "
-			"guest down there, and repeat the command with --finish.",
+		ctl_say("%s stays on %s. Repeat this command as often as you like to update the "
+			"copy; then shut the guest down there, and repeat the command with "
+			"--finish.",
 			warm->called, warm->home);
 }
 

@@ -72,8 +72,8 @@ int warm_source_parse(const char *address, struct warm_source *ret, struct buf *
 	}
 	warm_source_free(&source);
 	buf_append_str(why, "--warm accepts qemu:///system, qemu+ssh://root@HOST/system, "
-		       "proxmox://root@HOST or esxi://root@HOST, optionally with HOST:PORT, but "
-		       "without a password; put keys and other options in ssh_config");
+		       "proxmox://root@HOST or esxi://root@HOST. The address may include a port "
+		       "(HOST:PORT), but not a password; put keys and other options in ssh_config");
 	return -EINVAL;
 }
 

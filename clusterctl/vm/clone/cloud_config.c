@@ -154,7 +154,8 @@ static int take_ssh_keys(json_t *values, const char *value, struct buf *why)
 
 	if (strstr(value, "PRIVATE KEY"))
 		return cloud_refuse(why,
-				    "ssh-key is a private key: specify the public key (*.pub)");
+				    "the file given with ssh-key= is a private key: specify the "
+				    "public key (*.pub)");
 	if (!is_public_key(value) && cloud_read_file(value, &text, why) < 0)
 		return -EINVAL;
 	rest = lines = mem_strdup(text.len ? buf_str(&text) : value);
@@ -200,8 +201,8 @@ static const struct cloud_key *cloud_find_key(const char *name, struct buf *why)
 		names[i] = cloud_keys[i].name;
 	}
 	if (secret_name(name, strlen(name)))
-		cloud_refuse(why, "every user of this machine can read a secret on the command "
-			     "line: put it in a file and use user-data=FILE");
+		cloud_refuse(why, "a secret on the command line is visible to every user of this "
+			     "machine: put it in a file and use user-data=FILE");
 	else
 		spelling_explain("a key", name, names, ARRAY_SIZE(names), why);
 	return NULL;
@@ -321,14 +322,14 @@ int cloud_config_check(const struct cloud_config *config, struct buf *why)
 	if (values_of(config, "user-data") &&
 	    (values_of(config, "user") || values_of(config, "ssh-key")))
 		return cloud_refuse(why,
-				    "user-data cannot be combined with user or ssh-key: put them "
-				    "in the user-data file");
+				    "user-data= cannot be combined with user= or ssh-key=; put the "
+				    "user and key in the user-data file");
 	if (values_of(config, "network-config") && values_of(config, "ip"))
 		return cloud_refuse(why,
-				    "network-config cannot be combined with ip: put the address in "
-				    "the network-config file");
+				    "network-config= cannot be combined with ip=; put the address "
+				    "in the network-config file");
 	if (!values_of(config, "ip") && (values_of(config, "dns") || values_of(config, "search")))
-		return cloud_refuse(why, "dns and search need ip=ADDRESS/PREFIX or ip=dhcp");
+		return cloud_refuse(why, "dns= and search= need ip=ADDRESS/PREFIX or ip=dhcp");
 	return check_gateways(config, why);
 }
 

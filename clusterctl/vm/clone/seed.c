@@ -86,7 +86,7 @@ static const char *seed_add(struct seed *seed, struct hardware *hardware, const 
 		domain_mac(instance, 0, new_mac);
 		mac = domain_clone_first_mac(hardware, new_mac);
 		if (!mac)
-			return "ip applies to the first network card, but the VM has none";
+			return "ip= applies to the first network card, but the VM has none";
 	}
 	seed->files = cloud_config_files(&seed->config, vm, instance, mac);
 	return domain_clone_add_seed(hardware, seed->path)

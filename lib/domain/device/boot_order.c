@@ -99,7 +99,7 @@ int domain_boot_order_set(struct hardware *hardware, const char *order, char *re
 		}
 		if (!found)
 			return edit_refuse(ret_why, why_size,
-					   "the VM has no '%.40s' to boot from: boot accepts a "
+					   "the VM has no '%.40s' to boot from: boot= accepts a "
 					   "comma-separated list of disk, cdrom, network, targets "
 					   "such as vda, and MAC addresses", word);
 	}

@@ -217,7 +217,7 @@ static void test_lists(void)
 				     "\"self_fence\":{\"lease_ms\":9000,\"device\":\"iTCO\","
 				     "\"watchdog_ms\":5000}}") } },
 			      { "{\"do\":\"fences\"}", { OK("[]") } } },
-		  .out = "fence       none: the node cannot be proven off if it fails\n"
+		  .out = "fence       none: if the node fails, nothing can confirm that it is off\n"
 			 "self-fence  armed: its VMs are killed 9 s after the last contact; "
 			 "watchdog iTCO, 5 s; the watchdog did not reset the node" },
 		{ .line = "vm list --json",
@@ -443,7 +443,7 @@ static void test_hints(void)
 				{ OK("[{\"node_name\":\"n2\",\"findings\":[{\"name\":\"bmc\","
 				     "\"value\":\"192.0.2.12\"}]}]") } } },
 		  .exit = 1,
-		  .err = "n2 reports that this is its own BMC or machine" },
+		  .err = "n2 reports that the device points to its own BMC or machine" },
 		{ .line = "fence add bmc fence_x --node n9=4",
 		  .script = { { "{\"do\":\"fence-add\"}", { NO("no-such", "no node 'n9'") } },
 			      { "{\"do\":\"nodes\"}", { OK(NODES) } } },

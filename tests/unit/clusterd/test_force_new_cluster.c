@@ -163,8 +163,8 @@ static void test_force(void)
 /* Once more is another cluster once more, and that is no thing to be done by mistake. */
 static void test_force_again(void)
 {
-	static const char *const texts[] = { "Cluster demo has already been forced, on n1 by root "
-					     "at 20", "must join again", NULL };
+	static const char *const texts[] = { "Cluster demo has already been recovered, on n1 by "
+					     "root at 20", "have to join again", NULL };
 	struct forcing *forcing = NULL;
 	struct store *store;
 	char why[600], text[4000] = "";

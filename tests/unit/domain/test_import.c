@@ -401,8 +401,8 @@ static void test_host_files(void)
 		  "its UEFI firmware /usr/share/ovmf/OVMF.fd is left out: each node provides its "
 		  "own\n", "OVMF" },
 		{ DEVICES("<interface type='user'><rom file='/usr/share/gpxe/a.rom'/></interface>"),
-		  "the ROM /usr/share/gpxe/a.rom of its <interface> is left out: it gets QEMU's "
-		  "own\n", "rom" },
+		  "the ROM /usr/share/gpxe/a.rom of its <interface> is left out: the device gets "
+		  "QEMU's own\n", "rom" },
 		{ DEVICES("<interface type='user'><rom enabled='no'/></interface>"), "", NULL },
 		{ DEVICES("<graphics type='vnc' socket='/home/a/s'><listen type='socket' "
 			  "socket='/home/a/s'/></graphics>"),

@@ -25,7 +25,7 @@ has_true_point() { # FROM TO LOW
 refused_without_node() { # FROM TO
 	local node
 	for node in n1 n2; do done_ "$2" ctl node set $node placement=no; done
-	refused 1 "would not start: .*accepts no VMs" "$1" ctl replica switch $name
+	refused 1 "cannot start: .*accepts no VMs" "$1" ctl replica switch $name
 	equal "its state at the $1 site" running "$($1 vm_of $name 'd["state"]')"
 	for node in n1 n2; do done_ "$2" ctl node set $node placement=yes; done
 }

@@ -47,7 +47,7 @@ lab service n1 stop clusterd
 has "what would be" 'Nothing was changed' "$(daemon n1 --force-new-cluster || true)"
 refused 78 "this is cluster $cluster, not other" daemon n1 --force-new-cluster --yes other
 done_ daemon n1 --force-new-cluster --yes "$cluster"
-has "what a second one would be" 'has already been forced, on n1' "$(daemon n1 --force-new-cluster || true)"
+has "what a second one would be" 'has already been recovered, on n1' "$(daemon n1 --force-new-cluster || true)"
 lab service n1 start clusterd
 until_true "n1 goes on" open_on n1
 differ "the uuid" "$before" "$(uuid)"

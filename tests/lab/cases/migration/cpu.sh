@@ -50,7 +50,7 @@ read_flags $name
 shows sse2
 hides ssse3 sse4_1 sse4_2 popcnt misalignsse xsave avx sse4a abm 3dnow 3dnowext
 has_working_libc $name
-refused 1 "cpu must be cluster, off, 2008r2" ctl vm set $name cpu=pentium99
+refused 1 "cpu= must be cluster, off, 2008r2" ctl vm set $name cpu=pentium99
 
 note "a generation by its name"
 generation=$([[ $other == AMD ]] && echo Penryn || echo Opteron_G2)

@@ -80,7 +80,7 @@ ticks_on drain-busy
 equal "its boot" "$one_boot" "$(boot drain-busy)"
 equal "quick migrations where a pause would have done" 0 "$(count_events vm.migrates-quick 'vm drain-busy')"
 # The agent's reason is no message.
-happened vm.migration-failed 'vm drain-busy' kind=live 'why~(more|longer) than downtime allows' ||
+happened vm.migration-failed 'vm drain-busy' kind=live 'why~(more|longer) than downtime. allows' ||
 	fail "it went without a longer pause"
 until_true "the drain is over" happened vm.drained 'node n1' node=n1
 done_ ctl node resume n1

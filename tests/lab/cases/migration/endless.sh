@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: long
 name=endless
-longer='the migration needs a pause of .*, more than downtime allows'
+longer='the migration needs a pause of .*, more than downtime. allows'
 
 # The guest writes five times as fast as it is copied, and its working set needs a pause of 4 s. With less than
 # 26 MiB/s the agent would look ahead, and not begin.

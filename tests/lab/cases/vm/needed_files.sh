@@ -54,7 +54,7 @@ done_ lab exec n2 rm $base
 until_true "n2 could start it" may_go over n2 yes
 on_n1 mv $dir/base.qcow2 $dir/away
 until_true "the backing file of a stopped VM is missed" files_missing over
-refused 1 "over would not start: its backing file $dir/base.qcow2 is missing" ctl vm start over --plan
+refused 1 "over cannot start: its backing file $dir/base.qcow2 is missing" ctl vm start over --plan
 on_n1 mv $dir/away $dir/base.qcow2
 
 note "no migration copies a local disk with a backing file, so each refusal advises a disk move"

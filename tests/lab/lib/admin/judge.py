@@ -249,7 +249,7 @@ class Judge:
         unchecked = re.search(r"this is true only if \S+ has (\S+),", step.plan.text)
         if step.is_refused_by_node(self.before) or unchecked and f"has no {unchecked[1]}" in step.answer.text:
             return True
-        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old VM \S+ has snapshots|the VM would not start)",
+        if "may still refuse" in step.plan.text and re.search(r" refuses: (the old VM \S+ has snapshots|the VM cannot start)",
                                                               step.answer.text):
             return True  # the peer tries the takeover only with a restore point
         if self.before.has_damaged_file(step.vm) and ("can be restored this time" in step.plan.text or REVERTED.search(step.answer.text)):

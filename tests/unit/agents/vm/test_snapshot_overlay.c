@@ -88,7 +88,7 @@ static void test_checks(void)
 	disk.source = (char *)"pool/base";
 	CU_ASSERT_EQUAL(overlay_check("web1", &disk, path, why, sizeof(why)), -ESTALE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "disk vda (pool/base)"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "/snap, such as a snapshot leaves behind"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "/snap, such as one left by a snapshot"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "clusterctl vm edit web1"));
 	/* By a link from another directory. */
 	put("links/other", NULL, 1000);

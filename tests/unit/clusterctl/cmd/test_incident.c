@@ -123,7 +123,7 @@ static void test_incidents(void)
 		  .out = "\"name\": \"n3\"" },
 		{ .line = "incident show 1",
 		  .script = { ASKS("[" OVER "," OPEN "]") },
-		  .out = "power-off attempt through bmc-n2, 3 times until +9 s (proof): off\n" },
+		  .out = "power-off attempt through bmc-n2, 3 times, last at +9 s (proof): off\n" },
 		{ .line = "incident show 1",
 		  .script = { ASKS("[" OVER "," OPEN "]") },
 		  .out = "running on n1 after 11 s (budget 1 min); cleared to start after 9.4 "

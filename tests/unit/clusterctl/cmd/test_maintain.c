@@ -68,8 +68,8 @@ static void test_two_kinds_of_work(void)
 static void test_cluster_status(void)
 {
 	static const struct scene scenes[] = {
-		{ CLUSTER_STATUS("running"), .out = "patching maintenance is in progress" },
-		{ CLUSTER_STATUS("paused"), .out = "patching maintenance is paused" },
+		{ CLUSTER_STATUS("running"), .out = "patching in progress" },
+		{ CLUSTER_STATUS("paused"), .out = "patching paused" },
 		{ CLUSTER_STATUS("done"), .out = "OK: ", .not_out = "patching" },
 	};
 

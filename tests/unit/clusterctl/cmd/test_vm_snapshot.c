@@ -59,26 +59,26 @@ static void test_plans(void)
 	static const struct scene scenes[] = {
 		{ .line = "vm snapshot add web1 s --plan",
 		  .script = { IS("running", TWO), PLANS("add") },
-		  .err = "vda: /no/c (size unknown on this node) stays", .not_err = "sda" },
+		  .err = "vda: /no/c (size unknown on this node) will stay", .not_err = "sda" },
 		{ .line = "vm snapshot add web1 s --plan --memory --json",
 		  .script = { IS("running", TWO), PLANS("add") },
-		  .out = "up to about 2 GiB", .err = "is paused", .not_err = "frozen" },
+		  .out = "up to about 2 GiB", .err = "will be paused", .not_err = "frozen" },
 		{ .line = "vm snapshot remove web1 old --plan",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "is merged into /proc/uptime (which may grow by that amount) and then "
+		  .err = "be merged into /proc/uptime (which may grow by that amount) and then "
 			 "deleted.\n"
-			 "The guest keeps running and is not paused.\n"
-			 "/proc/version (0 B) is deleted" },
+			 "The guest will keep running and will not be paused.\n"
+			 "/proc/version (0 B) will be deleted" },
 		{ .line = "vm snapshot remove web1 new --plan",
 		  .script = { IS("running", TWO), PLANS("remove") },
 		  .err = "paused briefly", .not_err = "/proc/uptime" },
 		{ .line = "vm snapshot remove web1 new --plan --forget",
 		  .script = { IS("running", TWO), PLANS("remove") },
-		  .err = "/no/m (size unknown on this node) is deleted", .not_err = "/no/c" },
+		  .err = "/no/m (size unknown on this node) will be deleted", .not_err = "/no/c" },
 		{ .line = "vm snapshot revert web1 old --plan --stop --json",
 		  .script = { IS("running", TWO), PLANS("revert") },
 		  .out = "every newer snapshot: new",
-		  .err = "/no/c (size unknown on this node) is deleted: the data written after new",
+		  .err = "(size unknown on this node) will be deleted: the data written after new",
 		  .not_err = "/proc/version" },
 	};
 

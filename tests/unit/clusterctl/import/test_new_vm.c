@@ -85,7 +85,7 @@ static void test_bad_values(void)
 		{ "vm add web1 --disk data2:1G", 3, "no volume 'data2'; available volumes: data1" },
 		{ "vm add web1 --disk data1:1G,format=vmdk", 1,
 		  "format is raw or qcow2, not 'vmdk'" },
-		{ "vm add web1 --disk data1:1G,thin=some", 1, "thin must be yes or no" },
+		{ "vm add web1 --disk data1:1G,thin=some", 1, "thin= must be yes or no" },
 		{ "vm add web1 --disk data1:1G,thick", 1, "not 'thick'" },
 		{ "vm add a/b --memory 1G", 1, "'a/b' is not a valid VM name" },
 		{ "vm add web1 --memory 4", 2, "--memory must be a size" },

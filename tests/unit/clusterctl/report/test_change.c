@@ -673,12 +673,12 @@ static void test_fence_tests(void)
 		{ .line = "operation wait 3",
 		  .script = { { "{\"do\":\"operation\"}", { TESTED("done", "off") } } },
 		  .err = "bmc1: n1 was off (139 ms, queried from n2); at that time, the device "
-			 "could have proved that n1 was dead after a failure\n" },
+			 "was able to confirm a power-off of n1\n" },
 		{ .line = "operation wait 3", /* and its device is not there any more */
 		  .script = { { "{\"do\":\"operation\"}", { TESTED_BY("", "done", "on") } } },
 		  .err = "A device that has since been removed: n1 was on (139 ms, queried from "
-			 "n2); at that time, it could have proved that n1 was dead after a "
-			 "failure\n" },
+			 "n2); at that time, the device was able to confirm a power-off of "
+			 "n1\n" },
 		{ .line = "fence test bmc1",
 		  .script = { ASKS_BMC1, { "{\"do\":\"command\"}", { OK("{\"op\":3}") } },
 			      { "{\"do\":\"operation\"}", { TESTED("failed", "no route") } } },

@@ -110,7 +110,7 @@ static void test_firmware(void)
 		{ "'essence':{},'live':{'loader':'/fw/CODE.fd'}", "warn",
 		  "n2: web1: the firmware that it is running with, /fw/CODE.fd, is missing" },
 		{ "'essence':{'nvram_template':'/fw/VARS.fd'}", "warn",
-		  "n2: web1: /fw/VARS.fd is missing, which its first start needs to create the "
+		  "n2: web1: /fw/VARS.fd is missing; the VM's first start needs it to create the "
 		  "UEFI variables" },
 		{ "'essence':{'nvram_template':'/fw/VARS.fd'},'last_node':1", "pass", "" },
 	};

@@ -38,8 +38,8 @@ static void test_explained(void)
 		       "[/s/a.raw.2]?",
 		  "disk vdb (/s/a.raw.2) is in use by another process: this VM may be running "
 		  "elsewhere, or a dead node may hold an NFS lock: run virsh list on every node "
-		  "before you kill anything; if it is neither, find the process that has the file "
-		  "open, on any node (fuser -v) (" QEMU "-device {\"drive\":\"x\"}: " IN_USE " Is "
+		  "before you kill anything; failing that, find the process that has the file "
+		  "open (fuser -v on each node) (" QEMU "-device {\"drive\":\"x\"}: " IN_USE " Is "
 		  "another process using the image [/s/a.raw.2]?)" },
 		{ QEMU "-blockdev {\"filename\":\"/s/a.raw\"}: Could not open '/s/a.raw': "
 		       "Permission denied",
