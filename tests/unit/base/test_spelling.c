@@ -81,11 +81,12 @@ static void test_explain(void)
 
 	spelling_explain("priority", "hihg", words, 3, &near);
 	CU_ASSERT_STRING_EQUAL(buf_str(&near),
-			       "priority is high, medium or low, not 'hihg'; did you mean 'high'?");
+			       "priority must be high, medium or low, not 'hihg'; did you mean "
+			       "'high'?");
 	spelling_explain("priority", "urgent", words, 3, &far);
-	CU_ASSERT_STRING_EQUAL(buf_str(&far), "priority is high, medium or low, not 'urgent'");
+	CU_ASSERT_STRING_EQUAL(buf_str(&far), "priority must be high, medium or low, not 'urgent'");
 	spelling_explain("it", "", words, 2, &two);
-	CU_ASSERT_STRING_EQUAL(buf_str(&two), "it is high or medium, not ''");
+	CU_ASSERT_STRING_EQUAL(buf_str(&two), "it must be high or medium, not ''");
 }
 
 UNIT_MAIN("base/spelling", { "distance", test_distance }, { "long-words", test_long_words },

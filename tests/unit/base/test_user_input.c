@@ -131,18 +131,18 @@ static void test_explain(void)
 		enum input_kind kind;
 		const char *typed, *why;
 	} unclear[] = {
-		{ TYPED_SIZE, "4096", "4096 of what? write 4096K, 4096M or 4096G" },
+		{ TYPED_SIZE, "4096", "4096 needs a unit: write 4096K, 4096M or 4096G" },
 		{ TYPED_SIZE, "4G", NULL },
 		{ TYPED_SIZE, "much", NULL },
-		{ TYPED_TIME, "5", "5 of what? write 5s for seconds, 5m for minutes or 5ms for "
-				   "milliseconds" },
+		{ TYPED_TIME, "5",
+		  "5 needs a unit: write 5s for seconds, 5m for minutes or 5ms for milliseconds" },
 		{ TYPED_YES_NO, "7", NULL },
 		{ TYPED_ADDRESS, "10.0.0.1", NULL },
-		{ TYPED_ADDRESS, "10.0.0.1:5405", "it wants no port: write 10.0.0.1" },
-		{ TYPED_ADDRESS, "[fd00::1]:5405", "it wants no port: write fd00::1" },
-		{ TYPED_ADDRESS, "fe80::1%eth0", "what begins with fe80 and ends in % and an "
-						 "interface is known on this cable alone: give "
-						 "another address of the machine" },
+		{ TYPED_ADDRESS, "10.0.0.1:5405", "a port is not allowed here: write 10.0.0.1" },
+		{ TYPED_ADDRESS, "[fd00::1]:5405", "a port is not allowed here: write fd00::1" },
+		{ TYPED_ADDRESS, "fe80::1%eth0",
+		  "a link-local address (fe80, with % and an interface) works only on one link: "
+		  "use another address of the machine" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(unclear); i++) {

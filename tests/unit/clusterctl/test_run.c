@@ -545,17 +545,17 @@ static void test_usage(void)
 		{ .line = "vm add - --set priority=hihg",
 		  .input = "<a/>",
 		  .exit = 1,
-		  .err = "clusterctl: priority is high, medium or low, not 'hihg'; did you mean "
-			 "'high'?\n" },
+		  .err = "clusterctl: priority must be high, medium or low, not 'hihg'; did you "
+			 "mean 'high'?\n" },
 		{ .line = "vm add - --set on_guest_shutdown=retsart",
 		  .input = "<a/>",
 		  .exit = 1,
-		  .err = "on_guest_shutdown is stop or restart, not 'retsart'; did you mean "
+		  .err = "on_guest_shutdown must be stop or restart, not 'retsart'; did you mean "
 			 "'restart'?\n" },
 		{ .line = "vm add - --set ha=maybe",
 		  .input = "<a/>",
 		  .exit = 1,
-		  .err = "ha is yes or no, not 'maybe'\n" },
+		  .err = "ha must be yes or no, not 'maybe'\n" },
 		{ .line = "vm add - --set stop_timeout=90x",
 		  .input = "<a/>",
 		  .exit = 1,

@@ -138,7 +138,7 @@ static void expect_key_told(const struct forcing *forcing, const char *path, con
 static void test_force(void)
 {
 	static const char *const texts[] = { "Cluster demo, as recorded by n1:\n",
-					     "last entry     1, of ",
+					     "last entry     1, written ",
 					     "other voters   n2, n3\n",
 					     "were not up    n1, n2, n3\n",
 					     "VMs that should run: none\n",

@@ -78,7 +78,7 @@ static void test_all(void)
 
 		/* Added, and never seen: cut off, or added by hand. */
 		{ "n2", { "10.0.0.2", "10.1.0.2" }, .is = ADMIT_AGAIN, .id = 2 },
-		{ "n2", { "10.0.0.2", "10.1.0.9" }, .why = "has a node n2 already" },
+		{ "n2", { "10.0.0.2", "10.1.0.9" }, .why = "already has a node n2" },
 		/* The same machine by the same token, though it is up by now. */
 		{ "n1", { "10.0.0.1", "10.1.0.1" }, .known_as = 1, .is = ADMIT_AGAIN, .id = 1 },
 		{ "n9", { "10.0.0.1", "10.1.0.1" }, .known_as = 1,

@@ -53,11 +53,11 @@ static void test_judge(void)
 		  "n2 may still write" },
 		{ "{\"ok\":false,\"error\":{\"code\":\"x\",\"text\":\"no quorum\"}}", false,
 		  "no quorum" },
-		{ "{\"ok\":false,\"fenced\":true}", false, "understood" },
-		{ "{\"fenced\":1}", false, "understood" },
-		{ "{\"fenced\":\"true\"}", false, "understood" },
-		{ "{\"fenced\":tr", false, "understood" },
-		{ "", false, "understood" },
+		{ "{\"ok\":false,\"fenced\":true}", false, "cannot be parsed" },
+		{ "{\"fenced\":1}", false, "cannot be parsed" },
+		{ "{\"fenced\":\"true\"}", false, "cannot be parsed" },
+		{ "{\"fenced\":tr", false, "cannot be parsed" },
+		{ "", false, "cannot be parsed" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -90,7 +90,8 @@ static void test_programs(void)
 {
 	CU_ASSERT(fares(PROGRAM, "sms", 0700, "grep -q u.7 && [ \"$2\" = '[c] RESOLVED: $x' ]",
 			"delivered"));
-	CU_ASSERT(fares(PROGRAM, "sms", 0700, "echo no modem >&2; exit 3", "with 3: no modem"));
+	CU_ASSERT(fares(PROGRAM, "sms", 0700, "echo no modem >&2; exit 3",
+			"with status 3: no modem"));
 	CU_ASSERT(fares(PROGRAM, "sms", 0700, "sleep 100", "within 50 ms"));
 	CU_ASSERT(fares(PROGRAM, "sms", 0770, "", "only by root"));
 	CU_ASSERT(fares("{'kind':'mail'}", "other", 0700, "", "sendmail is not installed"));

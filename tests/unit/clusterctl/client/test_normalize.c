@@ -177,17 +177,17 @@ static void test_unclear(void)
 		{ .line = "vm set web1 stop_timeout=5",
 		  .script = { { SET("stop_timeout", "5"), { NO("invalid", "no") } } },
 		  .exit = 1,
-		  .err = "'5': 5 of what? write 5s for seconds, 5m for minutes or 5ms" },
+		  .err = "'5': 5 needs a unit: write 5s for seconds, 5m for minutes or 5ms" },
 		{ .line = "vm set web1 memory=4096",
 		  .exit = 1,
-		  .err = "'4096': 4096 of what? write 4096K, 4096M or 4096G\n" },
+		  .err = "'4096': 4096 needs a unit: write 4096K, 4096M or 4096G\n" },
 		{ .line = "vm stop web1 --timeout 5",
 		  .exit = 2,
-		  .err = "'5': 5 of what? write 5s for seconds, 5m for minutes or 5ms" },
+		  .err = "'5': 5 needs a unit: write 5s for seconds, 5m for minutes or 5ms" },
 		{ .line = "node set n2 address=10.0.0.2:16514",
 		  .script = { { NODE_SET("address", "10.0.0.2:16514"), { NO("invalid", "no") } } },
 		  .exit = 1,
-		  .err = "'10.0.0.2:16514': it wants no port: write 10.0.0.2\n" },
+		  .err = "'10.0.0.2:16514': a port is not allowed here: write 10.0.0.2\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));

@@ -141,7 +141,7 @@ static void test_drain(void)
 		  "drain of n2, VMs left: 3 of 12, about 2 min (3 s)" },
 		{ "{'name': 'n2', 'state': 'up', 'drain': {'vms': 12, 'left': 3, 'about_ms': "
 		  "120000, 'partly': true}}",
-		  "drain of n2, VMs left: 3 of 12, more than about 2 min (3 s)" },
+		  "drain of n2, VMs left: 3 of 12, more than 2 min (3 s)" },
 		{ "{'name': 'n2', 'state': 'up', 'drain': {'vms': 12, 'left': 3, 'about_ms': 0, "
 		  "'partly': true}}",
 		  "drain of n2, VMs left: 3 of 12 (3 s)" },

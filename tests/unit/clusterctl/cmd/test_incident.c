@@ -55,7 +55,7 @@ static void test_disarm(void)
 		  .err = "nobody is fenced for 30 min\n" },
 		{ .line = "disarm",
 		  .exit = 2,
-		  .err = "--for requires a duration like 30m, at most 24h: the" },
+		  .err = "--for requires a duration like 30m, at most 24h: after that time" },
 		{ .line = "disarm --for 25h",
 		  .exit = 2,
 		  .err = "--for requires a duration like 30m, at most 24h, not '25h'" },

@@ -52,8 +52,8 @@ static void test_usage(void)
 		{ .line = "plan --snapshot", .exit = 2, .err = "--snapshot needs FILE" },
 		{ .line = "plan restrat --snapshot /nonexistent",
 		  .exit = 2,
-		  .err = "WHAT is restart, place, drain, balance, admission or consolidate, not "
-			 "'restrat'; did you mean 'restart'?\n" },
+		  .err = "WHAT must be restart, place, drain, balance, admission or consolidate, "
+			 "not 'restrat'; did you mean 'restart'?\n" },
 		{ .line = "plan drain --snapshot -", .exit = 2,
 		  .err = "drain requires a node name" },
 		{ .line = "plan place n1 --snapshot -",
@@ -73,7 +73,10 @@ static void test_usage(void)
 		  .err = "unexpected argument 'n2'" },
 		{ .line = "plan restrat --json",
 		  .exit = 2,
-		  .out = "{\n  \"error\": {\n    \"code\": \"invalid\",\n    \"text\": \"WHAT is ",
+		  .out = "{\n"
+			 "  \"error\": {\n"
+			 "    \"code\": \"invalid\",\n"
+			 "    \"text\": \"WHAT must be ",
 		  .err = "did you mean" },
 	};
 
@@ -170,8 +173,8 @@ static void test_tables(void)
 		  .out = "1 VM cannot be placed.\n"
 			 "NO PLACE  WHY\n"
 			 "web       n2: at most 4096 MiB left, but the VM needs 6144; n3: not up\n"
-			 "If lower-priority VMs are also stopped (make_room=stop), the VM has a "
-			 "place.\n" },
+			 "If lower-priority VMs are also stopped (make_room=stop), the VM can be "
+			 "placed.\n" },
 		{ .line = "plan drain n1 --snapshot -",
 		  .input = FULL,
 		  .exit = 1,

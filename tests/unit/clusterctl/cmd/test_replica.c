@@ -831,7 +831,7 @@ static void test_trial(void)
 	RUN("replica test web1 --network br0", 1, "two machines would have the same address");
 	RUN("replica test web1 --network none", 1, "no node has a bridge 'none'");
 	RUN("replica test web1 --network lab --plan", 0, "would start on the bridge lab");
-	RUN("replica test web1", 0, "web1-test starts with its links down");
+	RUN("replica test web1", 0, "web1-test is starting with its links down");
 	CU_ASSERT(WAS_ASKED("down") && !WAS_ASKED(MAC) && !WAS_ASKED("<uuid>" UUID));
 	CU_ASSERT(SHOW("@/data1/web1-test/sda.raw", "@/data1/web1-test/sdb.qcow2", 1));
 

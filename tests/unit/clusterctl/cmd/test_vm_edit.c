@@ -48,7 +48,7 @@ static void test_edit(void)
 			    { "{\"do\":\"vm-edit\",\"name\":\"web1\",\"xml\":\"<a>2</a>\\n\","
 			      "\"digest\":\"0xabc\"}",
 			      { OK("{\"op\":0}") } } },
-		.err = "web1 is changed",
+		.err = "the changes to web1 take effect at its next start",
 	};
 	static const struct scene planned = {
 		.line = "vm edit web1 --plan",

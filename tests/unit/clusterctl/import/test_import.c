@@ -136,7 +136,7 @@ static void test_usage(void)
 			 "unchanged" },
 		{ .line = "vm import a.vmdk --set ha=perhaps",
 		  .exit = 1,
-		  .err = "ha is yes or no" },
+		  .err = "ha must be yes or no" },
 		{ .line = "vm import -",
 		  .exit = 1,
 		  .input = "<!DOCTYPE html><title>404</title>",

@@ -84,7 +84,7 @@ static void test_bad_values(void)
 		{ "vm add web1 --disk data1:0G", 1, "the size must look like 20G" },
 		{ "vm add web1 --disk data2:1G", 3, "no volume 'data2'; available volumes: data1" },
 		{ "vm add web1 --disk data1:1G,format=vmdk", 1,
-		  "format is raw or qcow2, not 'vmdk'" },
+		  "format must be raw or qcow2, not 'vmdk'" },
 		{ "vm add web1 --disk data1:1G,thin=some", 1, "thin= must be yes or no" },
 		{ "vm add web1 --disk data1:1G,thick", 1, "not 'thick'" },
 		{ "vm add a/b --memory 1G", 1, "'a/b' is not a valid VM name" },
@@ -222,7 +222,7 @@ static void test_removed(void)
 	_cleanup_(freep) char *vm = NULL, *other = NULL, *dump = NULL;
 	struct scene scene = { .line = "vm remove shop --with-disks",
 			       .exit = 1,
-			       .err = "web2 uses",
+			       .err = "web2 also uses",
 			       .script = { { ASK("vm"), { NULL } },
 					   { ASK("volumes"), { NULL } },
 					   { ASK("dumpxml"), { NULL } },

@@ -65,9 +65,9 @@ static const struct bad {
 	  "settings: high_percent must be a number from 0 to 100, not 100.5" },
 	{ SETTINGS("\"losses\":0"), "settings: losses must be a whole number from 1 to 64, not 0" },
 	{ SETTINGS("\"make_room\":\"mvoe\""),
-	  "settings: make_room is none, move or stop, not 'mvoe'; did you mean 'move'?" },
+	  "settings: make_room must be none, move or stop, not 'mvoe'; did you mean 'move'?" },
 	{ SETTINGS("\"make_room\":[7]"),
-	  "settings: make_room is none, move or stop, not '[7]'" },
+	  "settings: make_room must be none, move or stop, not '[7]'" },
 	{ SETTINGS("\"vcpu_ratio\":4"),
 	  "nodes[0] (n1): cpus is missing; it is required when settings contains vcpu_ratio" },
 	/* ---- nodes ---- */
@@ -135,17 +135,18 @@ static const struct bad {
 	  "vms[1] (b): preferred has 9 elements, but the maximum is 8" },
 	{ B("\"ownres\":[]"), "vms[1] (b): unknown field 'ownres'; did you mean 'owners'?" },
 	{ B("\"priority\":\"hihg\""),
-	  "vms[1] (b): priority is low, medium or high, not 'hihg'; did you mean 'high'?" },
+	  "vms[1] (b): priority must be low, medium or high, not 'hihg'; did you mean 'high'?" },
 	{ B("\"priority\":1.5"),
 	  "vms[1] (b): priority must be a whole number from -1000 to 1000, not 1.5" },
-	{ B("\"pages\":\"4k\""), "vms[1] (b): pages is 2m or 1g, not '4k'" },
+	{ B("\"pages\":\"4k\""), "vms[1] (b): pages must be 2m or 1g, not '4k'" },
 	{ B("\"cpu_load\":8193"),
 	  "vms[1] (b): cpu_load must be a number from 0 to 8192, not 8193" },
 	{ B("\"barred\":[\"n1\"]"),
 	  "vms[1] (b): barred must be an object, {\"NODE\": \"WHY\"}" },
 	{ B("\"barred\":{\"n9\":\"x\"}"), "vms[1] (b): barred: there is no node 'n9'" },
-	{ B("\"drain\":\"lvie\""), "vms[1] (b): drain is live, quick, stop or leave, not 'lvie'; "
-				   "did you mean 'live'?" },
+	{ B("\"drain\":\"lvie\""),
+	  "vms[1] (b): drain must be live, quick, stop or leave, not 'lvie'; did you mean "
+	  "'live'?" },
 	{ B("\"used_mib\":-1"),
 	  "vms[1] (b): used_mib must be a whole number from 0 to 1073741824, not -1" },
 	{ B("\"barred_moves\":{\"n1\":true}"),
@@ -157,7 +158,7 @@ static const struct bad {
 	{ RULES("{\"kind\":\"apart\"}"), "rules[0]: name is missing" },
 	{ RULES("{\"name\":\"r\"}"), "rules[0] (r): kind is missing: apart or together" },
 	{ RULES("{\"name\":\"r\",\"kind\":\"aprat\"}"),
-	  "rules[0] (r): kind is apart or together, not 'aprat'; did you mean 'apart'?" },
+	  "rules[0] (r): kind must be apart or together, not 'aprat'; did you mean 'apart'?" },
 	{ RULE("\"must\":1"), "rules[0] (r): must must be true or false, not 1" },
 	{ RULE("\"vms\":[\"z\"]"), "rules[0] (r): vms: there is no VM 'z'" },
 	{ RULE("\"groups\":[\"g\",\"z\"]"), "rules[0] (r): groups: no VM is in the group 'z'" },
@@ -215,7 +216,7 @@ static void test_no_json(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
 		CU_ASSERT_PTR_NULL(load(texts[i], strlen(texts[i]), why));
-		CU_ASSERT_EQUAL(strncmp(why, "line 1 is not valid JSON: ", 30), 0);
+		CU_ASSERT_EQUAL(strncmp(why, "line 1 is not valid JSON: ", 26), 0);
 	}
 	for (int i = 0; i < 100 * 1000; i++)
 		buf_append_byte(&deep, '[');

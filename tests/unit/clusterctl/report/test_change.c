@@ -767,7 +767,7 @@ static void test_cluster_upgrade(void)
 		{ .line = "cluster upgrade --yes --leave-behind nope",
 		  .script = { AT_LEVEL("1", "1"), ASKS_NODES },
 		  .exit = 3,
-		  .err = "there is no node 'nope'; see clusterctl node list\n" },
+		  .err = "there is no node 'nope'; clusterctl node list shows all nodes\n" },
 		{ .line = "cluster upgrade --yes --json --leave-behind n2 --leave-behind nope",
 		  .script = { AT_LEVEL("2", "2"), ASKS_NODES },
 		  .exit = 3,

@@ -230,10 +230,10 @@ static void test_chains(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&why), "its format is given as 'nbd'"));
 	free(middle);
 	middle = create("web-s002.vmdk", "raw", NULL);
-	check_refused(middle, "the small descriptor file web.vmdk");
+	check_refused(middle, "/web.vmdk, and keep all parts");
 	free(middle);
 	middle = create("web-000001-delta.vmdk", "raw", NULL);
-	check_refused(middle, "the small descriptor file web-000001.vmdk");
+	check_refused(middle, "/web-000001.vmdk, and keep all parts");
 	/* A whole one may be called so. */
 	free(middle);
 	middle = create("db-s001.vmdk", "vmdk", NULL);

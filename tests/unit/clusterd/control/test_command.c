@@ -267,11 +267,11 @@ static void test_words(void)
 	CU_ASSERT_PTR_NULL(write_one(core, "{'do':'vm-add','xml':'<a/>','priority':'hihg'}",
 				     &refusal));
 	CU_ASSERT_STRING_EQUAL(said_words(refusal.text),
-			       "priority is medium, high or low, not 'hihg'; did you "
-			       "mean 'high'?");
+			       "priority must be medium, high or low, not 'hihg'; did you mean "
+			       "'high'?");
 	CU_ASSERT_PTR_NULL(write_one(core, "{'do':'vm-add','xml':'<a/>','wanted':7}", &refusal));
 	CU_ASSERT_STRING_EQUAL(said_words(refusal.text),
-			       "wanted is stopped, running or paused, not ''");
+			       "wanted must be stopped, running or paused, not ''");
 	core_free(core);
 }
 

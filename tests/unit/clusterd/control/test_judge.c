@@ -323,15 +323,15 @@ static void test_causes(void)
 		{ { { { 1, .fault = CD_GONE } } }, JUDGE_YES, "", "", true },
 		/* The start finds out whether the file is back. */
 		{ { { { 1, .fault = DISK_GONE } } }, JUDGE_NO,
-		  "cannot run it: its disk image /v/a.qcow2 is missing, as n1 reports",
+		  "cannot run the VM: its disk image /v/a.qcow2 is missing, according to n1",
 		  "its disk image /v/a.qcow2 is missing", true },
 		{ { { { 1, .fault = DISK_GONE, .is_summed = true } } }, JUDGE_NO,
 		  "its disk image /v/a.qcow2 is missing", "/v/a.qcow2 is missing", true },
 		{ { { { 1, .fault = DISK_GONE, .is_summed = true,
 			.disk = DISK("file", "<source file='/v/more.raw'/>") } } }, JUDGE_NO,
-		  "a disk image of it in /v/ is missing", "in /v/ is missing", true },
-		{ { { { 1 } }, .unlisted = 1 }, JUDGE_UNKNOWN, "n1 has found more faults",
-		  "n1 has found more faults", true },
+		  "a disk image of the VM in /v/ is missing", "in /v/ is missing", true },
+		{ { { { 1 } }, .unlisted = 1 }, JUDGE_UNKNOWN, "n1 found more problems",
+		  "n1 found more problems", true },
 		{ { { { 1, .disk = DISK("block", "<source dev='/dev/vg/a'/>") } },
 		    .only_on_n1 = "/dev/vg/a" }, JUDGE_NO, "has no /dev/vg/a", "has no /dev/vg/a",
 		  false },
@@ -343,14 +343,15 @@ static void test_causes(void)
 		    .only_on_n1 = "/dev/vg/a" }, JUDGE_NO, "has no /dev/vg/a", "has no /dev/vg/a",
 		  true },
 		{ { { { 1, .hyperv = "<hyperv mode='passthrough'/>" } } }, JUDGE_NO,
-		  "neither migrates nor saves", "", true },
+		  "cannot migrate or save", "", true },
 		{ { { { 1, .hyperv = REENLIGHTENED } } }, JUDGE_YES, "", "", true },
 		{ { { { 1 } }, .drained = 2 }, JUDGE_NO, "takes no VMs", "", true },
 		{ { { { 1, .fault = OWN_BASE } } }, JUDGE_NO,
-		  "does not share its backing file " BASE ", which is on the own storage of n1",
+		  "cannot access the VM's backing file " BASE ", which is on the local storage of "
+		  "n1",
 		  "its backing file " BASE " is not on a volume", false },
 		{ { { { 1, .fault = UNCHECKED_BASE } } }, JUDGE_UNKNOWN,
-		  "may have other data in the backing file " BASE, "is not on a volume", true },
+		  "may have different data in the backing file " BASE, "is not on a volume", true },
 		{ { { { 1, .fault = SHARED_BASE } }, .lacks_base = 2 }, JUDGE_NO, "has no " BASE,
 		  "is not on a volume", true },
 		{ { { { 1, .fault = UNCHECKED_BASE, .is_flat = true },
@@ -361,20 +362,21 @@ static void test_causes(void)
 		{ { { { 1, .fault = OWN_BASE } }, .lacks_base = 2, .level = 2 }, JUDGE_NO,
 		  "has no " BASE, "is not on a volume", true },
 		{ { { { 1, .port = 5901 }, { 2, .port = 5901 }, { 3, .port = 5902 } } }, JUDGE_NO,
-		  "has b, which uses the same fixed port (5901)", "", true },
+		  "hosts b, which uses the same fixed port (5901)", "", true },
 		{ { { { 1, .port = 5901, .apart = "db" }, { 2, .apart = "db" },
 		      { 3, .port = 5901 } } },
 		  JUDGE_NO, "has b, from which it must be apart (apart=db)",
-		  "it would have no place if its node died: n2 has b (apart=db); n3 has c, "
+		  "no other node could run it if its node failed: n2 has b (apart=db); n3 hosts c, "
 		  "which uses the same fixed port (5901)", false },
 		{ { { { 1, 4000 }, { 2, 5000 }, { 3, 5000 } } }, JUDGE_NO, "MiB free",
-		  "the other nodes would have too little free memory", false },
+		  "the other nodes would not have enough free memory", false },
 		{ { { { 1, .together = "x" }, { 1, .together = "x" } } }, JUDGE_YES, "", "", true },
 		{ { { { 1, .together = "x" }, { 1, .together = "x", .apart = "db" },
 		      { 2, .apart = "db" } } }, JUDGE_NO,
-		  "cannot take b, which must stay together with it: it has c", "", true },
+		  "cannot take b, which must stay together with this VM: the node has c",
+		  "", true },
 		{ { { { 1, 2000, .together = "x" }, { 1, 2000, .together = "x" }, { 2, 5000 } } },
-		  JUDGE_NO, "has no room for it together with b", "", true },
+		  JUDGE_NO, "lacks the capacity for this VM, b and the rest", "", true },
 		{ { { { 1, .together = "x" }, { 3, .together = "x" } } }, JUDGE_NO,
 		  "does not have b (together=x)", "", true },
 		{ { { { 1, .together = "x", .port = 5901 },
@@ -422,8 +424,9 @@ static void test_one_node_less(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), " (apart=db); change that"));
 	CU_ASSERT_PTR_NULL(strstr(said_words(why), "memory"));
 	protect_room(&stage.source, why, sizeof(why));
-	CU_ASSERT_STRING_EQUAL(said_words(why), "if n1 died, the cluster would lose its quorum, "
-						"and no VM would fail over: bring n3 back");
+	CU_ASSERT_STRING_EQUAL(said_words(why),
+			       "if n1 failed, the cluster would lose quorum, and no VM would fail "
+			       "over: bring n3 back");
 	/* A node that is only out of service still votes. */
 	stage.source.standing.members |= plan_bit(3);
 	protect_room(&stage.source, why, sizeof(why));
@@ -480,7 +483,7 @@ static void test_reenlightened(void)
 	CU_ASSERT(message_is(buf_str(&warning), MSG_JUDGE_REENLIGHTENED));
 	CU_ASSERT_EQUAL(judge_move(&stage.judge, vm_at(&stage, 0), JUDGE_BY_SAVING, 0, why,
 				   sizeof(why)), 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), "does not restore"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), "cannot restore"));
 	stage_free(&stage);
 }
 

@@ -398,7 +398,7 @@ static void test_disks(void)
 		  false },
 		{ { .source = on_volume, .cache = direct }, "", { 0 }, false },
 		{ { .source = on_volume, .kind = network, .cache = by_default }, "",
-		  { [4] = "disk vda (/srv/vms/a) is reached over the network, and the cluster" },
+		  { [4] = "disk vda (/srv/vms/a) is a network disk, which the cluster" },
 		  false },
 		{ { .cache = by_default }, "", { 0 }, false },
 	};

@@ -637,7 +637,7 @@ static void test_nothing(void)
 
 	CU_ASSERT_EQUAL(core_load_done(core), 0);
 	CU_ASSERT_EQUAL(core_force_load(core, &end, why, sizeof(why)), -ENOENT);
-	CU_ASSERT_PTR_NOT_NULL(strstr(why, "There is nothing to go on with"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "There is nothing to recover"));
 	core_free(core);
 }
 

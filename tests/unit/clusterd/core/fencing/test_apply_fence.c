@@ -686,7 +686,7 @@ static void check_told_tests(bool with_messages)
 		"device bmc cannot prove that n2 is dead, its test from n1 failed: no route",
 		"device bmc can prove again that n2 is dead; it answered: on",
 		("device bmc cannot prove that n2 is dead, its test from n1 failed: it called n2 "
-		 "off while the node was up, so it controls another machine"),
+		 "off while that was up: it switches another machine"),
 	};
 
 	if (with_messages)

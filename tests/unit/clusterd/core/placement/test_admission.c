@@ -15,7 +15,7 @@
 enum { LARGE = 2000, SMALL = 1000 };
 
 #define CURE                                                                                       \
-	": stop or shrink something, add memory, or clusterctl settings set placement.admission "  \
+	": stop or shrink a VM, add memory, or run clusterctl settings set placement.admission "   \
 	"off"
 
 /* The warning that came with the last answer. */
@@ -80,7 +80,7 @@ static void test_names_a_drained_node(void)
 
 	world_set_node(world, "n3", "placement", "no");
 	settle(world);
-	CU_ASSERT_PTR_NOT_NULL(strstr(stands(world), CURE "; n3 is drained, and takes VMs again "
+	CU_ASSERT_PTR_NOT_NULL(strstr(stands(world), CURE "; n3 is drained, and accepts VMs again "
 							  "after clusterctl node resume n3"));
 	world_free(world);
 }
@@ -91,17 +91,19 @@ static void test_breaks(void)
 	struct world *world = world_with_two();
 
 	CU_ASSERT_STRING_EQUAL(stands(world), "");
-	CU_ASSERT_STRING_EQUAL(add(world, "c", LARGE), "if n3 died, c would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(add(world, "c", LARGE),
+			       "if n3 failed, c would have nowhere to restart" CURE);
 	settle(world);
 	CU_ASSERT(world_has(world, "c", 3));
-	CU_ASSERT_STRING_EQUAL(stands(world), "if n3 died, c would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(stands(world), "if n3 failed, c would have nowhere to restart" CURE);
 	/* Now that no VM has a place, there is nothing to lose … */
 	CU_ASSERT_STRING_EQUAL(add(world, "d", SMALL), "");
 	settle(world);
 	/* … but this one has one. */
 	CU_ASSERT_STRING_EQUAL(add(world, "e", SMALL), "");
 	settle(world);
-	CU_ASSERT_PTR_NOT_NULL(strstr(add(world, "f", SMALL), " would have no place, nor would "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(add(world, "f", SMALL),
+				      " would have nowhere to restart, nor would "));
 	world_free(world);
 }
 
@@ -111,7 +113,8 @@ static void test_refused(void)
 
 	world_set_cluster(world, "placement.admission", "refuse");
 	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "c", LARGE),
-			       "nothing was changed: if n3 died, c would have no place" CURE);
+			       "nothing was changed: if n3 failed, c would have nowhere to "
+			       "restart" CURE);
 	CU_ASSERT_EQUAL(world_verdict(world)->code, WIRE__VERDICT__CODE__NO_CAPACITY);
 	CU_ASSERT_PTR_NULL(world_vm(world, "c"));
 	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "c", SMALL), "");
@@ -140,7 +143,7 @@ static void test_changed(void)
 	struct world *world = world_with_two();
 
 	world_set(world, "a", "owners", "n1,n2");
-	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 died, a would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 failed, a would have nowhere to restart" CURE);
 	/* It is not worse by that. */
 	world_set(world, "a", "priority", "high");
 	CU_ASSERT_STRING_EQUAL(warned(world), "");
@@ -158,12 +161,13 @@ static void test_grown(void)
 	add(world, "c", SMALL);
 	settle(world);
 	world_only_plan(world, true);
-	CU_ASSERT_STRING_EQUAL(world_change(world, "c", "", SMALL + 700), "nothing is against it");
-	CU_ASSERT_STRING_EQUAL(warned(world), "if n3 died, c would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(world_change(world, "c", "", SMALL + 700),
+			       "the cluster would accept this");
+	CU_ASSERT_STRING_EQUAL(warned(world), "if n3 failed, c would have nowhere to restart" CURE);
 	CU_ASSERT_PTR_NULL(world_vm(world, "c")->change);
 	world_only_plan(world, false);
 	CU_ASSERT_STRING_EQUAL(world_change(world, "c", "", SMALL + 700), "");
-	CU_ASSERT_STRING_EQUAL(warned(world), "if n3 died, c would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(warned(world), "if n3 failed, c would have nowhere to restart" CURE);
 	settle(world);
 	CU_ASSERT_EQUAL(world_vm(world, "c")->essence->memory_mib, SMALL + 700);
 	world_free(world);
@@ -185,7 +189,7 @@ static void test_moved(void)
 	CU_ASSERT_STRING_EQUAL(warned(world), "");
 	settle(world);
 	world_move(world, "e", 3, WIRE__VM_MOVE__HOW__LIVE);
-	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 died, a would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 failed, a would have nowhere to restart" CURE);
 	settle(world);
 	CU_ASSERT(world_has(world, "e", 3));
 	world_free(world);
@@ -201,8 +205,8 @@ static void test_two_losses(void)
 	settle(world);
 	CU_ASSERT_STRING_EQUAL(add(world, "b", LARGE), "");
 	settle(world);
-	CU_ASSERT_STRING_EQUAL(add(world, "c", LARGE), "if n2 and n3 died at once, c would have no "
-						       "place" CURE);
+	CU_ASSERT_STRING_EQUAL(add(world, "c", LARGE),
+			       "if n2 and n3 failed at once, c would have nowhere to restart" CURE);
 	world_free(world);
 }
 
@@ -236,26 +240,27 @@ static void test_by_itself(void)
 	world_free(world);
 }
 
-#define ANY_NODE "there is room for a failover of any node then"
-
 static void plan_vms(struct world *world)
 {
 	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "c", SMALL),
-			       "c would start on n3, the least full node (30 % full with it); "
-			       ANY_NODE);
+			       "c would start on n3, the least full node (30 % full with it)");
+	CU_ASSERT_STRING_EQUAL(warned(world), "");
 	CU_ASSERT_EQUAL(world_verdict(world)->node, 3);
 	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "c", LARGE),
 			       "c would start on n3, the least full node (55 % full with it)");
-	CU_ASSERT_STRING_EQUAL(warned(world), "if n3 died, c would have no place" CURE);
+	CU_ASSERT_STRING_EQUAL(warned(world), "if n3 failed, c would have nowhere to restart" CURE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_add_vm(world, "c", 4000),
 				      "n3 has 4096 MiB free of the 4296 MiB it needs; it would "
 				      "wait until one can"));
 	CU_ASSERT_STRING_EQUAL(world_move(world, "a", 3, WIRE__VM_MOVE__HOW__LIVE),
-			       "a would move from n1 to n3 (55 % full with it); " ANY_NODE);
+			       "a would move from n1 to n3 (55 % full with it)");
+	CU_ASSERT_STRING_EQUAL(warned(world), "");
 	CU_ASSERT_STRING_EQUAL(world_want(world, "a", WIRE__VM__WANTED__RUNNING),
-			       "the answer would be: a runs on n1 already; " ANY_NODE);
-	CU_ASSERT_STRING_EQUAL(world_set(world, "a", "owners", "n1,n2"), "nothing is against it");
-	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 died, a would have no place" CURE);
+			       "the answer would be: a runs on n1 already");
+	CU_ASSERT_STRING_EQUAL(warned(world), "");
+	CU_ASSERT_STRING_EQUAL(world_set(world, "a", "owners", "n1,n2"),
+			       "the cluster would accept this");
+	CU_ASSERT_STRING_EQUAL(warned(world), "if n1 failed, a would have nowhere to restart" CURE);
 }
 
 /* A plan is refused if the command would be. */
@@ -285,7 +290,8 @@ static void test_plan(void)
 	world_set_cluster(world, "placement.admission", "refuse");
 	world_only_plan(world, true);
 	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "c", LARGE),
-			       "nothing was changed: if n3 died, c would have no place" CURE);
+			       "nothing was changed: if n3 failed, c would have nowhere to "
+			       "restart" CURE);
 	CU_ASSERT_EQUAL(world_verdict(world)->code, WIRE__VERDICT__CODE__NO_CAPACITY);
 	world_free(world);
 }
@@ -296,7 +302,7 @@ static void test_plan_with_local_disk(void)
 
 	world_only_plan(world, true);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world_add_vm_on(world, "c", "/srv/c.raw", NULL),
-				      "; that holds only if n3 has /srv/c.raw, which "));
+				      "; this is true only if n3 has /srv/c.raw, which "));
 	world_free(world);
 }
 

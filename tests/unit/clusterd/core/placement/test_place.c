@@ -364,7 +364,8 @@ static void test_foreseen(void)
 	CU_ASSERT_STRING_EQUAL(said_words(why), "");
 	put_vm(state, 10, 1, 3000, 512);
 	admission_stands(state, NULL, 3, why, sizeof(why));
-	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why), "if n1 died, vm10 would have no place"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(why),
+				      "if n1 failed, vm10 would have nowhere to restart"));
 	state_free(state);
 }
 

@@ -684,8 +684,9 @@ static void test_stop_without_way_on(void)
 	world_fail_checks(world, 1, "unfit: its kernel is missing");
 	drain(world, 1, 0);
 	world_settle(world, 60000);
-	CU_ASSERT(drain_failed_with(world, "a keeps running, because it could not run again: "
-					   "unfit: its kernel is missing"));
+	CU_ASSERT(drain_failed_with(world,
+				    "a was left running, because it would not be able to start "
+				    "again: unfit: its kernel is missing"));
 	world_fail_checks(world, 1, "libvirt hangs");
 	drain(world, 1, 0);
 	world_settle(world, 60000);
@@ -840,7 +841,7 @@ static void test_ended_on_the_way(void)
 	world_copy_slowly(world, false);
 	world_settle(world, 120000);
 	CU_ASSERT(world_runs(world, "a") > 1);
-	CU_ASSERT(drain_failed_with(world, "a lost its memory on the way"));
+	CU_ASSERT(drain_failed_with(world, "a lost its memory during the migration"));
 	world_free(world);
 }
 
