@@ -18,6 +18,7 @@ import sys
 
 MESSAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../lib/messages")
 STRING = r'"((?:\\.|[^"\\])*)"'
+PLACEHOLDER = r"\{(\w+(?:[:?](?:[^{}]|\{[^{}]*\})*)?)\}"
 CONDITION = r"(?s)([a-z_0-9]+)([=~:])(.*)"
 
 
@@ -60,11 +61,13 @@ class Message:
         if name not in self.args:
             raise BadQuery(f"message '{self.key}' has no argument '{name}'")
 
-    def released_args(self, text: str) -> dict[str, str] | None:
-        """Returns the arguments if the text is this message as feature level 1 records it."""
-        parts = re.split(r"\{(\w+)\}", self.released)
-        found = re.fullmatch("(.*?)".join(map(re.escape, parts[::2])), text, re.S)
-        return found and dict(zip(parts[1::2], found.groups()))
+    def args_in(self, text: str) -> dict[str, str] | None:
+        """Returns the arguments if the text is this message, in the released words or in those of today."""
+        for words in (self.released, self.today):
+            parts = re.split(PLACEHOLDER, words)
+            if found := re.fullmatch("(.*?)".join(map(re.escape, parts[::2])), text, re.S):
+                return dict(zip(parts[1::2], found.groups()))
+        return None
 
 
 def inner_pattern(chain: list[str]) -> str:
@@ -83,7 +86,7 @@ def inner_pattern(chain: list[str]) -> str:
             break
         values[found[1]] = re.escape(found[3])
     # {name:one|many} and {name?words} match anything.
-    parts = re.split(r"\{(\w+(?:[:?](?:[^{}]|\{[^{}]*\})*)?)\}", message.today)
+    parts = re.split(PLACEHOLDER, message.today)
     return "".join(values.get(part, ".*") if i % 2 else re.escape(part) for i, part in enumerate(parts))
 
 
@@ -121,8 +124,8 @@ class Query:
             return record.get(prefix + "args", {})
         if key:
             return None
-        # The first release and feature level 1 record only a text, in words that never change.
-        found = (message.released_args(record[field]) for message in self.messages)
+        # The first release and feature level 1 record only a text, and the health check passes on only the text.
+        found = (message.args_in(record[field]) for message in self.messages)
         return next((args for args in found if args is not None), None)
 
     def matches(self, record: dict, field: str = "text") -> bool:

@@ -13,7 +13,7 @@ import sys
 from typing import Any, Optional
 
 
-LEFT_OUT = {"load", "help", "detail", "reason", "text", "why"}
+LEFT_OUT = {"load", "help", "detail", "reason", "text", "warnings", "why"}
 
 
 def documents(path: str) -> list[Any]:
@@ -27,9 +27,14 @@ def documents(path: str) -> list[Any]:
     return found
 
 
+def is_prose(key: str, record: dict[str, Any]) -> bool:
+    """The key of a message is compared in place of its text, and of the texts in its arguments."""
+    return key in LEFT_OUT or key.endswith("_reason") or key.removesuffix("_args") + "_message" in record
+
+
 def difference(old: Any, new: Any, place: str = "") -> Optional[str]:
     if isinstance(old, dict) and isinstance(new, dict):
-        pairs = [(key, value, new.get(key)) for key, value in old.items() if key not in LEFT_OUT]
+        pairs = [(key, value, new.get(key)) for key, value in old.items() if not is_prose(key, new)]
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         pairs = [(str(i), one, other) for i, (one, other) in enumerate(zip(old, new))]
     else:
