@@ -382,7 +382,7 @@ const struct check checks[] = {
 	},
 	{
 		.id = "fencing.own",
-		.title = "the fence devices match their nodes, as far as the nodes can detect",
+		.title = "no fence device is known to point at the wrong machine",
 		.why = "Otherwise, when the node is lost, its device powers off a healthy machine "
 		       "and the lost node is not fenced.",
 		.remedy = "Point each node's fence device at that node's own BMC or virtual "

@@ -69,7 +69,8 @@ bool tap_vlan_set(const char *tap, uint32_t vlan, char *ret_why, size_t why_size
 	/* The name becomes a part of a path and of orders. */
 	if (!text_valid_name(tap, 15)) {
 		snprintf(ret_why, why_size,
-			 "a network card in a VLAN needs a tap device with a plain name");
+			 "a network card in a VLAN needs a tap device whose name has only letters, "
+			 "digits, '.', '_' and '-'");
 		return false;
 	}
 	if (!tap_vlan_bridge_filters(bridge)) {

@@ -62,7 +62,7 @@ static const struct backup_point *choose_for_failover(const struct site *site,
 		    "--point %s for the last restore point created here",
 		    copy_sender(copy), copy->name,
 		    site_find(site->vms, "uuid", copy->uuid)
-			    ? "run clusterctl replica stay with --force to use its old disks, or"
+			    ? "run clusterctl replica stay VM --force to use its old disks, or"
 			    : "so",
 		    own->name);
 	return NULL;

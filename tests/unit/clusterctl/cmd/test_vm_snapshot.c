@@ -78,7 +78,8 @@ static void test_plans(void)
 		{ .line = "vm snapshot revert web1 old --plan --stop --json",
 		  .script = { IS("running", TWO), PLANS("revert") },
 		  .out = "every newer snapshot: new",
-		  .err = "(size unknown on this node) will be deleted: the data written after new",
+		  .err = "/no/c (size unknown on this node) will be deleted: the data written "
+			 "after new",
 		  .not_err = "/proc/version" },
 	};
 
