@@ -282,7 +282,8 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 			   "measured");
 	if (guessed)
 		buf_printf(text,
-			   "; the link speed is a guess until the first migration measures it");
+			   "; the link speed is a guess until a migration between these nodes "
+			   "measures it");
 }
 
 void vm_do_plan(struct request *request, struct libvirt_connection *link)

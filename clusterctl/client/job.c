@@ -22,7 +22,7 @@ enum { REPORTER_MS = 5000 };	/* the command waits so long for its start or end t
 /* Signal handlers need these, and a process has one job. */
 static struct job_board *board;
 static int reporter_fd = -1;
-static bool owes_json;
+static bool owes_json, has_progress_line;
 static char present_vm[WIRE_NAME_MAX + 1];	/* in a job for several VMs; else "" */
 
 /* ---- signals ---- */
@@ -36,7 +36,7 @@ static bool write_text(int fd, const char *text)
 
 static void write_with_advice(int fd, const char *before, const char *after)
 {
-	if (isatty(fd))
+	if (has_progress_line && fd == STDERR_FILENO)
 		write_text(fd, "\r\033[K");
 	write_text(fd, before);
 	write_text(fd, *board->advice ? "; " : "");
@@ -50,6 +50,7 @@ static void obey_cancel(int signal)
 	if (!board->is_cancelled || board->is_past_return)
 		return;
 	board->was_interrupted = true;
+	/* NOLINTNEXTLINE(bugprone-signal-handler): it only writes to a descriptor */
 	if (subprocess_interrupt())
 		return;
 	write_with_advice(STDERR_FILENO, "clusterctl: " CANCELLED, "\n");
@@ -105,6 +106,7 @@ static void open_job(struct ctl *ctl, const char *vm)
 	snprintf(board->subject, sizeof(board->subject), "%s", ctl->has_many ? "several VMs" : vm);
 	snprintf(board->step, sizeof(board->step), "starting");
 	owes_json = cli_has(ctl->call, "json");
+	has_progress_line = ctl->live;
 	catch_signals();
 	reporter_fd = job_reporter_start(board, ctl->socket);
 	await_reporter();
@@ -238,6 +240,7 @@ void job_end(int exit)
 	if (!board || board->has_ended)
 		return;
 	signal(JOB_CANCEL_SIGNAL, SIG_IGN);
+	/* NOLINTNEXTLINE(bugprone-signal-handler): it only reads a flag */
 	if (subprocess_was_interrupted())
 		board->was_interrupted = true;
 	/* The present VM was finished in spite of the cancel, and the others were skipped. */

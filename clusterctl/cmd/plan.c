@@ -430,6 +430,12 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 		plan_print(&printer);
 		json_decref(json);
 	}
+	if (!ctl->json && question->plan.steps_n && !cli_has(ctl->call, "now") &&
+	    !cli_has(ctl->call, "snapshot") &&
+	    cli_option(ctl->call->cli, ctl->call->command, "now", strlen("now"))) {
+		fflush(stdout);
+		ctl_say("This is only a plan; add --now to carry it out.");
+	}
 	exit = cli_has(ctl->call, "now") ? plan_execute(ctl, snapshot, &question->plan)
 	       : good                    ? EXIT_OK
 					 : EXIT_FAILED;

@@ -147,6 +147,9 @@ static void say_ended(struct ctl *ctl, const json_t *operation, const struct cha
 		say_done(ctl, operation, change);
 	else if (say_stays(operation))
 		return;
+	else if (change->cancels && strcmp(outcome, "cancelled") == 0)
+		ctl_say("operation %" JSON_INTEGER_FORMAT " was cancelled%s%s",
+			field_number(operation, "id"), *text ? ": " : "", text);
 	else
 		ctl_say("%s: operation %" JSON_INTEGER_FORMAT " %s%s%s", ctl_cli.program,
 			field_number(operation, "id"), how_it_ended(outcome), *text ? ": " : "",

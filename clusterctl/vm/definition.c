@@ -101,7 +101,7 @@ static bool check_value(const struct cli_key *key, const char *value, struct ctl
 		words[n] = choices[n];
 		n++;
 	}
-	if (strcmp(words[0], "yes") == 0 && text_parse_bool(value, &yes) == 0)
+	if (n && strcmp(words[0], "yes") == 0 && text_parse_bool(value, &yes) == 0)
 		return true;
 	spelling_explain(key->name, value, words, n, &why);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
