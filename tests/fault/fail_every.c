@@ -24,6 +24,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
+#include "clusterd/core/job/job.h"
 #include "tests/fault/fail_allocation.h"
 #include "tests/trace/backups.h"
 #include "tests/trace/copies.h"
@@ -441,6 +442,18 @@ static void tell_carry(void)
 	ask("{'vm_remove': {'name': '" COPIES_VM "'}}");
 }
 
+static void cancel_and_lose_job(void)
+{
+	_cleanup_(freep) char *cancel = NULL;
+
+	ask("{'feature_raise': {'level': 3}}");
+	ask("{'job_state': {'key': 'k', 'kind': 'clone', 'subject': 'cc'}}");
+	cancel = mem_printf("{'job_cancel': {'operation': %" PRIu64 "}}",
+			    job_with_key(core_state(world_core(test.world, 1)), "k")->id);
+	ask(cancel);
+	pass(100000);
+}
+
 static void tell_story(void)
 {
 	_cleanup_(freep) char *live = NULL, *needs = NULL;
@@ -562,6 +575,7 @@ static void tell_story(void)
 	pass(30000);
 	world_start_node(test.world, 2);
 	pass(30000);
+	cancel_and_lose_job();
 }
 
 /* Kinds of commands that the story must have; two are written before there is a core. */

@@ -120,7 +120,7 @@ define three raw "$port" --set prefer=n1,n2
 until_true "three runs on n2" runs_on three n2
 all_refuse one n2 'port(=| \()4555'
 refused 1 "cannot take one, which must stay together with this VM" ctl vm migrate two n2
-has "the answer" "also moves two to n3" "$(ctl vm migrate one n3 2>&1)"
+has "the answer" "also move two to n3" "$(ctl vm migrate one n3 2>&1)"
 until_true "two has followed" runs_on two n3
 for name in one two three; do
 	done_ ctl vm stop $name --force

@@ -227,7 +227,7 @@ static void test_follow(void)
 
 	CU_ASSERT_STRING_EQUAL(world_move(world, "a", to, WIRE__VM_MOVE__HOW__LIVE), "");
 	CU_ASSERT_PTR_NOT_NULL(strstr(said_words(world_verdict(world)->warning),
-				      "also moves b, c"));
+				      "also move b, c"));
 	world_settle(world, 30000);
 	CU_ASSERT(world_has(world, "a", to) && world_has(world, "b", to));
 	CU_ASSERT(world_has(world, "c", to));
