@@ -20,6 +20,7 @@ noinst_LIBRARIES += %D%/libplacement.a
 	%D%/failover_check.h \
 	%D%/load.c \
 	%D%/load.h \
+	%D%/movable.h \
 	%D%/move_order.c \
 	%D%/move_order.h \
 	%D%/move_time.c \

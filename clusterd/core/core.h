@@ -10,9 +10,9 @@
  * Life: core_new, core_load_* with everything the store holds, then core_step for ever.
  */
 
+#include "clusterd/core/balance/balance.h"
 #include "clusterd/core/event.h"
 #include "clusterd/core/standing.h"
-#include "clusterd/core/placement/balance.h"
 #include "clusterd/core/state/state.h"
 #include "clusterd/core/update.h"
 #include "clusterd/core/vm/location_check.h"

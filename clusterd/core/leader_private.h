@@ -218,7 +218,7 @@ void leader_evacuees_forget(struct leader *leader);
 /* clusterd/core/cluster/leader_stop.c: all VMs are stopped. */
 void leader_stop(struct core *core, struct update *update);
 
-/* clusterd/core/vm/leader_balance.c: VMs leave nodes that are too busy. */
+/* clusterd/core/balance/leader_balance.c: VMs leave nodes that are too busy. */
 void leader_balance(struct core *core, struct update *update);
 
 /* clusterd/core/vm/leader_uplink.c: VMs leave bridges that have lost their uplink. */

@@ -21,6 +21,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/backup/leader_backup.c \
 	%D%/backup/schedule.c \
 	%D%/backup/schedule.h \
+	%D%/balance/balance.c \
+	%D%/balance/balance.h \
+	%D%/balance/leader_balance.c \
+	%D%/balance/pressure.h \
 	%D%/broadcast.c \
 	%D%/cluster/halt_deadline.h \
 	%D%/core.c \
@@ -154,8 +158,6 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/log/voters.h \
 	%D%/placement/admission.c \
 	%D%/placement/admission.h \
-	%D%/placement/balance.c \
-	%D%/placement/balance.h \
 	%D%/placement/candidates.c \
 	%D%/placement/candidates.h \
 	%D%/placement/judge.c \
@@ -246,7 +248,6 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/leader_uplink.c \
 	%D%/vm/template.c \
 	%D%/vm/template.h \
-	%D%/vm/leader_balance.c \
 	%D%/vm/leader_drain.c \
 	%D%/vm/leader_follow.c \
 	%D%/vm/leader_way_on.c \
@@ -341,8 +342,8 @@ unit_tests += tests/unit/clusterd/core/state/test_write_behind
 tests_unit_clusterd_core_state_test_write_behind_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/test_digest_vote
 tests_unit_clusterd_core_test_digest_vote_LDADD = tests/trace/libtrace.a $(LDADD)
-unit_tests += tests/unit/clusterd/core/placement/test_balance
-tests_unit_clusterd_core_placement_test_balance_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/balance/test_balance
+tests_unit_clusterd_core_balance_test_balance_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/cluster/test_stop
 tests_unit_clusterd_core_cluster_test_stop_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_drain

@@ -13,6 +13,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/carry.h \
 	%D%/cluster.def \
 	%D%/cluster.h \
+	%D%/arbiter.def \
+	%D%/arbiter.h \
 	%D%/backup.def \
 	%D%/backup.h \
 	%D%/disk_move.def \
@@ -26,6 +28,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/judge.h \
 	%D%/guest.def \
 	%D%/guest.h \
+	%D%/load.def \
+	%D%/load.h \
 	%D%/maintain.def \
 	%D%/maintain.h \
 	%D%/marks.h \

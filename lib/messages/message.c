@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "messages/arbiter.h"
 #include "messages/backup.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
@@ -13,6 +14,7 @@
 #include "messages/guest.h"
 #include "messages/job.h"
 #include "messages/judge.h"
+#include "messages/load.h"
 #include "messages/maintain.h"
 #include "messages/marks.h"
 #include "messages/outside.h"

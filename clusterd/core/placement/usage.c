@@ -7,7 +7,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
-#include "clusterd/core/placement/balance.h"
+#include "clusterd/core/balance/balance.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
 

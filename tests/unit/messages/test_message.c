@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "messages/arbiter.h"
 #include "messages/backup.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
@@ -14,6 +15,7 @@
 #include "messages/guest.h"
 #include "messages/job.h"
 #include "messages/judge.h"
+#include "messages/load.h"
 #include "messages/maintain.h"
 #include "messages/outside.h"
 #include "messages/retention.h"

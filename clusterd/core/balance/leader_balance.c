@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "clusterd/core/placement/balance.h"
+#include "clusterd/core/balance/balance.h"
 #include "clusterd/core/state/record.h"
 #include "messages/vm.h"
 #include "wire/limits.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/core/placement/balance.h"
+#include "clusterd/core/balance/balance.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 /* Tests balancing of nodes that stay too busy: what is recommended, moved, or left. */
 #include <string.h>
 
-#include "clusterd/core/placement/balance.h"
+#include "clusterd/core/balance/balance.h"
 #include "clusterd/core/trouble/guest_state.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
@@ -238,7 +238,7 @@ static void test_waits_for_room(void)
 	world_free(world);
 }
 
-UNIT_MAIN("clusterd/core/placement/balance", { "restarted", test_restarted },
+UNIT_MAIN("clusterd/core/balance/balance", { "restarted", test_restarted },
 	  { "waits_for_room", test_waits_for_room }, { "recommended", test_recommended },
 	  { "moved", test_moved }, { "left_alone", test_left_alone }, { "waits", test_waits },
 	  { "next_leader", test_next_leader },

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef CLUSTERD_CORE_PLACEMENT_BALANCE_H
-#define CLUSTERD_CORE_PLACEMENT_BALANCE_H
+#ifndef CLUSTERD_CORE_BALANCE_BALANCE_H
+#define CLUSTERD_CORE_BALANCE_BALANCE_H
 
 /*
  * Balance: which VMs should leave nodes that have been too busy for a while, by the settings
@@ -26,8 +26,18 @@ struct balance_view {
 struct balance_move {
 	uint64_t vm;
 	uint32_t from, to;
-	char why[300];			/* "n1 has been 92 % busy for 15 min, and will be 64 %" */
+	Wire__VmMove__Cause cause;
+	Wire__Relief relief;
+	char why[400];			/* "n1 has been 92 % busy for 15 min, and will be 64 %" */
 };
+
+/* Something that is wrong, and that no migration can put right now. */
+struct balance_finding {
+	uint64_t vm;			/* 0: it is about the node */
+	uint32_t node;
+	char text[600];			/* a whole sentence with its subject */
+};
+
 enum { BALANCE_MOVES_MAX = 16 };
 
 /* The best one first. Each can be carried out when those before it have been. */
