@@ -24,6 +24,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/balance/balance.c \
 	%D%/balance/balance.h \
 	%D%/balance/leader_balance.c \
+	%D%/balance/pressure.c \
 	%D%/balance/pressure.h \
 	%D%/broadcast.c \
 	%D%/cluster/halt_deadline.h \
