@@ -15,10 +15,36 @@ static struct load_report load_current_average(const struct load *load)
 				     (uint32_t)(load->wait / load->reports) };
 }
 
+enum { USUAL_WINDOWS = 20, SEED_WINDOWS = 12, CPU_MOST = 1 << 22 };
+
+static void learn_usual(struct load *load, int64_t cpu)
+{
+	int64_t off = (cpu < CPU_MOST ? cpu : CPU_MOST) - load->usual.mean;
+
+	load->usual_n += load->usual_n < USUAL_WINDOWS;
+	load->usual.mean += off / load->usual_n;
+	if (load->usual_n > 1)
+		load->usual.variance += (off * off - load->usual.variance) / load->usual_n;
+}
+
+struct load_forecast load_forecast(const struct load *load)
+{
+	return load->usual_n ? load->usual : (struct load_forecast){ load_lately(load).cpu, 0 };
+}
+
+void load_seed(struct load *load, uint32_t mean, uint64_t variance)
+{
+	if (load->usual_n >= SEED_WINDOWS || mean > CPU_MOST || variance / CPU_MOST > CPU_MOST)
+		return;
+	load->usual = (struct load_forecast){ mean, (int64_t)variance };
+	load->usual_n = SEED_WINDOWS;
+}
+
 static void begin_next(struct load *load, uint64_t now_ms)
 {
 	memmove(load->full + 1, load->full, sizeof(load->full) - sizeof(*load->full));
 	load->full[0] = load_current_average(load);
+	learn_usual(load, load->full[0].cpu);
 	load->full_n += load->full_n < LOAD_WINDOWS;
 	load->begun_ms = now_ms;
 	load->cpu = load->wait = load->reports = load->peak = 0;
@@ -28,7 +54,8 @@ void load_add(struct load *load, const struct load_report *report, uint32_t wind
 	      uint64_t now_ms)
 {
 	if (!load_is_known(load, window_ms, now_ms))
-		*load = (struct load){ .begun_ms = now_ms };
+		*load = (struct load){ .begun_ms = now_ms, .usual = load->usual,
+				       .usual_n = load->usual_n };
 	load->last_ms = now_ms;
 	load->cpu += report->cpu;
 	load->wait += report->wait;

@@ -23,12 +23,19 @@ struct load_report {
 					/* … wanted to run had to wait; of a node: its pressure */
 };
 
+/* The CPU load to expect in a window: in thousandths of a processor, and in their square. */
+struct load_forecast {
+	int64_t mean, variance;
+};
+
 struct load {
 	uint64_t begun_ms, last_ms;	/* of the window that is being filled; of the last report */
 	uint64_t cpu, wait;		/* sums over its … */
 	uint32_t reports, peak;
 	uint32_t full_n;
 	struct load_report full[LOAD_WINDOWS];	/* the latest first */
+	struct load_forecast usual;
+	uint32_t usual_n;		/* the windows that it is based on */
 };
 
 /* now_ms: by any clock that is never set, always the same one. */
@@ -47,5 +54,9 @@ struct load_report load_least(const struct load *load, unsigned n);
 
 /* Over all that it holds: the averages, and the highest peak. All 0: nothing yet. */
 struct load_report load_lately(const struct load *load);
+
+struct load_forecast load_forecast(const struct load *load);
+/* Starts the forecast from stored history. Does nothing once the reports know better. */
+void load_seed(struct load *load, uint32_t mean, uint64_t variance);
 
 #endif

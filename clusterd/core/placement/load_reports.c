@@ -40,16 +40,29 @@ uint32_t loads_report_ms(const struct state *state)
 	return loads_window_ms(state) / REPORTS;
 }
 
+static struct vm_load *vm_load_ensure(struct loads *loads, uint64_t vm)
+{
+	struct vm_load *load = idmap_get(&loads->vms, vm);
+
+	if (!load) {
+		load = mem_new(struct vm_load);
+		load->told = wire_new(&wire__guest_load__descriptor);
+		idmap_put(&loads->vms, vm, load);
+	}
+	return load;
+}
+
+void loads_seed(struct loads *loads, uint64_t vm, uint32_t mean, uint64_t variance)
+{
+	load_seed(&vm_load_ensure(loads, vm)->load, mean, variance);
+}
+
 static void hear_guest(struct loads *loads, const Wire__Vm *vm, uint32_t window_ms,
 		       const Wire__GuestLoad *told, uint64_t now_ms)
 {
 	struct load_report report = { told->cpu, told->peak, told->wait };
-	struct vm_load *load = idmap_get(&loads->vms, told->vm);
+	struct vm_load *load = vm_load_ensure(loads, told->vm);
 
-	if (!load) {
-		load = mem_new(struct vm_load);
-		idmap_put(&loads->vms, told->vm, load);
-	}
 	load_add(&load->load, &report, window_ms, now_ms);
 	if (told->resident_mib > load->resident_mib ||
 	    load->resident_mib - told->resident_mib > JITTER_MIB)

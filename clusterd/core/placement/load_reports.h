@@ -38,6 +38,12 @@ void loads_free(struct loads *loads);
 void loads_hear(struct loads *loads, const struct state *state, uint32_t node,
 		const Wire__Load *told, uint64_t now_ms);
 
+/*
+ * Starts a VM's forecast from stored history: the mean and the variance of its CPU load in windows
+ * of the last hours, in thousandths of a processor. Does nothing once the reports know better.
+ */
+void loads_seed(struct loads *loads, uint64_t vm, uint32_t mean, uint64_t variance);
+
 /* Is what is known of the node, or of the VM, of now? Else NULL. */
 const struct node_load *loads_node(const struct loads *loads, const struct state *state,
 				   uint32_t node, uint64_t now_ms);
