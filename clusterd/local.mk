@@ -17,7 +17,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/cluster_query.h \
 	%D%/control/access.c \
 	%D%/control/access.h \
-	%D%/control/client_own.c \
+	%D%/control/client_rights.c \
+	%D%/control/client_verbs.c \
 	%D%/control/command/channel.c \
 	%D%/control/command/maintain.c \
 	%D%/control/feed.c \

@@ -37,8 +37,8 @@ noinst_LIBRARIES += %D%/libplacement.a
 	%D%/plan.h \
 	%D%/preempt.c \
 	%D%/preempt.h \
-	%D%/rules.c \
-	%D%/rules.h \
+	%D%/rule_validation.c \
+	%D%/rule_validation.h \
 	%D%/vm_group.c \
 	%D%/vm_group.h
 unit_tests += tests/unit/placement/test_balance
@@ -51,7 +51,7 @@ unit_tests += tests/unit/placement/test_optimum
 unit_tests += tests/unit/placement/test_move_time
 unit_tests += tests/unit/placement/test_offload
 unit_tests += tests/unit/placement/test_place
-unit_tests += tests/unit/placement/test_rules
+unit_tests += tests/unit/placement/test_rule_validation
 unit_tests += tests/unit/placement/test_walk
 
 EXTRA_DIST += %D%/README.md

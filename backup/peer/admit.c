@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "backup/draft.h"
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "backup/replica_file.h"
 #include "backup/store.h"
 #include "base/mem.h"

@@ -8,8 +8,8 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "backup/peer/serve_connection.h"
 #include "backup/peer/stream.h"
-#include "backup/peer/visit.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
 #include "backup/sums.h"

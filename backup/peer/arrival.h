@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A point on its way into a store: a hidden directory beside the points, and a note of how much of
- * it is durable. The caller has the senders' lock (visit.h) and the VM's shared one.
+ * it is durable. The caller has the senders' lock (serve_connection.h) and the VM's shared one.
  */
 #ifndef BACKUP_PEER_ARRIVAL_H
 #define BACKUP_PEER_ARRIVAL_H

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "base/mem.h"
 #include "file/file.h"
 #include "process/clock.h"

@@ -10,19 +10,20 @@ noinst_LIBRARIES += %D%/libpeer.a
 	%D%/arrival.h \
 	%D%/ask.c \
 	%D%/ask.h \
-	%D%/long_work.c \
-	%D%/long_work.h \
+	%D%/ask_clusterctl.c \
+	%D%/check_and_prune.c \
 	%D%/connect.c \
 	%D%/connect.h \
 	%D%/frame.c \
 	%D%/frame.h \
-	%D%/handler.c \
 	%D%/identity.c \
 	%D%/identity.h \
 	%D%/line.c \
 	%D%/line.h \
 	%D%/listen.c \
 	%D%/listen.h \
+	%D%/long_work.c \
+	%D%/long_work.h \
 	%D%/receive.c \
 	%D%/receive_records.c \
 	%D%/records.c \
@@ -31,13 +32,12 @@ noinst_LIBRARIES += %D%/libpeer.a
 	%D%/room.h \
 	%D%/send.c \
 	%D%/send.h \
+	%D%/serve_connection.c \
+	%D%/serve_connection.h \
 	%D%/stream.c \
 	%D%/stream.h \
-	%D%/tidy.c \
 	%D%/token.c \
-	%D%/token.h \
-	%D%/visit.c \
-	%D%/visit.h
+	%D%/token.h
 
 EXTRA_DIST += %D%/README.md
 

@@ -7,7 +7,7 @@
 #include "backup/chain.h"
 #include "backup/peer/arrival.h"
 #include "backup/peer/long_work.h"
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "backup/replica_file.h"
 #include "backup/store.h"
 #include "base/mem.h"

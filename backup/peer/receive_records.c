@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "backup/peer/records.h"
+#include "backup/peer/serve_connection.h"
 #include "backup/peer/stream.h"
-#include "backup/peer/visit.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"

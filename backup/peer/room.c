@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "backup/replica_file.h"
 #include "backup/store.h"
 #include "base/mem.h"

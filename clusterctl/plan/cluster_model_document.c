@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/plan/cluster_model.h"
-#include "placement/rules.h"
+#include "placement/rule_validation.h"
 
 /*
  * Settings of VMs that name words (vm set): those that have one in common make a rule. So do those

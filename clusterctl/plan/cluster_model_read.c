@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "clusterctl/plan/cluster_model.h"
 #include "clusterctl/plan/json_strict.h"
-#include "placement/rules.h"
+#include "placement/rule_validation.h"
 
 enum { MIB_MAX = 1 << 30, MBIT_MAX = 10 * 1000 * 1000, LIST_MAX = 4096 };
 enum { CPUS_MAX = 8192, VCPUS_MAX = 1000 * CPUS_MAX };

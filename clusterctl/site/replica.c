@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 
 #include "api/json_field.h"
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/job.h"

@@ -100,12 +100,17 @@ struct read_source control_read_source(struct control *operator);
 /* Sees to it that the overview gets its next turn, if it is wanted. */
 void control_wake_overview(struct control *operator);
 
-/* client_own.c: what a client may do, and the verbs that are neither questions nor changes. */
+/* client_rights.c: what a client may do. */
 enum role control_client_role(const struct client *client);
 /* False: the request has been refused. */
 bool control_client_may(struct client *client, const char *verb, enum role needed);
+/* Root must not have logged in as somebody else. False: the request has been refused. */
+bool control_client_is_root(struct client *client, const char *verb);
+
+/* client_verbs.c: the verbs that are neither questions nor changes. */
 bool control_client_knows_own(const char *verb);
 void control_client_serve_own(struct client *client, const char *verb, const json_t *request);
+
 /* Takes data. */
 void control_client_send(struct client *client, json_t *data, bool last);
 

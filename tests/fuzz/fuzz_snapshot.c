@@ -11,7 +11,7 @@
 // clusterctl/plan/cluster_model_read.c clusterctl/plan/query.c clusterctl/plan/explain.c
 // placement/assignment.c placement/balance.c placement/failover_check.c placement/explain.c
 // placement/move_order.c placement/pack.c placement/plan.c placement/place.c placement/preempt.c
-// placement/rules.c placement/vm_group.c
+// placement/rule_validation.c placement/vm_group.c
 #include "tests/fuzz/fuzz.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "placement/rules.h"
+#include "placement/rule_validation.h"
 
 /* xorshift64: Marsaglia 2003 */
 uint32_t planner_random_chance(struct planner_random *made, uint32_t n)

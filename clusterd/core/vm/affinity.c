@@ -14,7 +14,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "messages/judge.h"
 #include "messages/vm.h"
-#include "placement/rules.h"
+#include "placement/rule_validation.h"
 
 const char *const affinity_keys[AFFINITY_PORT + 1] = {
 	[AFFINITY_APART] = "apart",

@@ -7,7 +7,7 @@
 #include "backup/batch.h"
 #include "backup/candidate.h"
 #include "backup/hold.h"
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "backup/remove.h"
 #include "backup/sums.h"
 #include "base/mem.h"

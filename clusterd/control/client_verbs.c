@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The rights of a client, and the verbs that are neither questions nor changes. */
+/* The verbs that are neither questions nor changes: logins, sessions, backups, job reports. */
 #include "clusterd/control/private.h"
 
 #include <errno.h>
@@ -18,58 +18,7 @@
 #include "messages/vm.h"
 #include "process/clock.h"
 
-enum { DENIAL_US = 6000000, DENIALS_AT_ONCE = 10 };	/* so ten a minute get into the log */
-
-/* ---------------------------------------------------------------- roles */
-
-enum role control_client_role(const struct client *client)
-{
-	const struct access *access = &client->access;
-	enum role role = client->peer.trusted ? ROLE_ADMINISTRATOR : access->of_groups;
-
-	if (*access->key) {
-		const Wire__ApiKey *key = access_find_key(core_state(client->operator->core),
-							  access->key, clock_wall_ms());
-
-		role = key ? (enum role)key->role : ROLE_NONE;
-	} else if (role == ROLE_NONE && client->operator->config.read_all) {
-		role = ROLE_READER;
-	}
-	return access->limit && access->limit < role ? access->limit : role;
-}
-
-static void log_denial(const struct client *client, const char *verb)
-{
-	struct rate_limit *denials = &client->operator->denials;
-	uint64_t now_us = clock_us();
-
-	if (rate_limit_delay_us(denials, 1, (DENIALS_AT_ONCE - 1) * DENIAL_US, now_us))
-		return;
-	rate_limit_add(denials, 1, now_us, DENIAL_US);
-	log_notice("denied user=\"%s\" verb=%s", client->peer.name, verb);
-}
-
-bool control_client_may(struct client *client, const char *verb, enum role needed)
-{
-	enum role role = control_client_role(client);
-	const char *user = client->peer.name;
-
-	if (role >= needed)
-		return true;
-	log_denial(client, verb);
-	if (*client->access.key && role == ROLE_NONE)
-		control_client_refuse(client, "denied", MSG_KEY_REFUSED);
-	else if (client->access.has_logged_in)
-		control_client_refuse(client, "denied", MSG_ROLE_TOO_LOW, user, role_word(role),
-				      role_word(needed));
-	else if (needed == ROLE_READER)
-		control_client_refuse(client, "denied", MSG_REQUEST_READING_DENIED, user);
-	else if (needed == ROLE_OPERATOR)
-		control_client_refuse(client, "denied", MSG_ROLE_NEEDS_OPERATOR, user);
-	else
-		control_client_refuse(client, "denied", MSG_REQUEST_DENIED, user);
-	return false;
-}
+/* ---------------------------------------------------------------- logins */
 
 static void tell_role(struct client *client, const json_t *request)
 {
@@ -114,16 +63,6 @@ static bool take_key(struct client *client, const json_t *request)
 	return control_client_may(client, "login", ROLE_READER);
 }
 
-/* False: the request has been refused. */
-static bool is_plain_root(struct client *client, const char *verb)
-{
-	if (client->peer.trusted && client->peer.uid == 0 && !client->access.has_logged_in)
-		return true;
-	log_denial(client, verb);
-	control_client_refuse(client, "denied", MSG_ROLE_NEEDS_ROOT, client->peer.name);
-	return false;
-}
-
 /* A relay that root runs for a reader must not take root's places. False: there is no other. */
 static bool leave_trusted_place(struct client *client)
 {
@@ -145,7 +84,7 @@ static void log_in(struct client *client, const json_t *request)
 		control_client_refuse(client, "denied", MSG_LOGIN_TWICE);
 	} else if (!limit && json_object_get(request, "role")) {
 		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "role");
-	} else if (*user && !is_plain_root(client, "login")) {
+	} else if (*user && !control_client_is_root(client, "login")) {
 		return;
 	} else if (*user && (!wire_text_ok(user, strlen(user), false) ||
 			     text_copy(client->peer.name, sizeof(client->peer.name), user) < 0)) {
@@ -212,7 +151,7 @@ static void tell_channel_secret(struct client *client, const json_t *request)
 	uint8_t *clear = NULL;
 	size_t size = 0;
 
-	if (!is_plain_root(client, "channel-secret"))
+	if (!control_client_is_root(client, "channel-secret"))
 		return;
 	if (!channel) {
 		control_client_refuse(client, "no-such", MSG_CHANNEL_NO_SUCH, "");

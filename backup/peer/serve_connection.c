@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 
 #include <errno.h>
 #include <stdio.h>

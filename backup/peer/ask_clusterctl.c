@@ -8,7 +8,7 @@
 #include <sys/eventfd.h>
 
 #include "backup/peer/ask.h"
-#include "backup/peer/visit.h"
+#include "backup/peer/serve_connection.h"
 #include "base/mem.h"
 #include "file/file.h"
 #include "process/run.h"

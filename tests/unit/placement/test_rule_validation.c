@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests finding conflicts between placement rules. */
-#include "placement/rules.h"
+#include "placement/rule_validation.h"
 #include "tests/unit/planner_text.h"
 #include "tests/unit/unit.h"
 
@@ -46,4 +46,4 @@ static void test_conflicts(void)
 	}
 }
 
-UNIT_MAIN("placement/rules", { "conflicts", test_conflicts })
+UNIT_MAIN("placement/rule_validation", { "conflicts", test_conflicts })

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef PLACEMENT_RULES_H
-#define PLACEMENT_RULES_H
+#ifndef PLACEMENT_RULE_VALIDATION_H
+#define PLACEMENT_RULE_VALIDATION_H
 
 /* Reads the labels from which rules are made, and finds rules that contradict each other. */
 

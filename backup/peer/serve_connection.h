@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A connection that the receiver has accepted, and the steps of serving it. */
-#ifndef BACKUP_PEER_VISIT_H
-#define BACKUP_PEER_VISIT_H
+#ifndef BACKUP_PEER_SERVE_CONNECTION_H
+#define BACKUP_PEER_SERVE_CONNECTION_H
 
 #include <stdatomic.h>
 
@@ -32,13 +32,13 @@ struct peer_visit {
 	struct backup_progress working; /* tells the listener and the peer */
 };
 
-/* visit.c: serves a connection to its end. */
+/* serve_connection.c: serves a connection to its end. */
 void peer_visit_serve(const struct peer_site *site, struct peer_seat *seats, struct peer_seat *seat,
 		      int fd);
 /* One line for the journal. */
 void peer_visit_log(const struct peer_visit *visit, const char *event, const char *text);
 
-/* handler.c: the handler's answer, which has no "ok" if the outcome is unknown. */
+/* ask_clusterctl.c: the handler's answer, which has no "ok" if the outcome is unknown. */
 json_t *peer_handler_ask(struct peer_visit *visit, const json_t *question, uint64_t timeout_ms);
 
 /* admit.c: the directory of a VM, if the partner may add to it; *ret_fd keeps other senders out. */
@@ -64,7 +64,7 @@ enum { PEER_OWNER_MAX = 256 };
 int peer_receive_point(struct peer_visit *visit, json_t *offer, struct buf *why);
 int peer_receive_records(struct peer_visit *visit, json_t *question, struct buf *why);
 
-/* tidy.c: checks what the new point is built on, and at a cluster removes older ones. */
+/* check_and_prune.c: checks what the new point is built on, and at a cluster removes older ones. */
 void peer_tidy(struct peer_visit *visit, const char *vm_path, const char *name, uint32_t keep);
 /* Removes them before a transfer, if points have followed each other too closely for that. */
 void peer_tidy_backlog(struct peer_visit *visit, const char *vm_path, uint32_t keep);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "placement/rules.h"
+#include "placement/rule_validation.h"
 
 #include <stdlib.h>
 #include <string.h>
