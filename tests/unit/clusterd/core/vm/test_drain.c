@@ -10,6 +10,7 @@
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
+#include "wire/limits.h"
 #include "wire/message.h"
 
 static const char *ask(struct world *world, Wire__Command *command)
@@ -699,6 +700,27 @@ static void test_stop_without_way_on(void)
 	world_free(world);
 }
 
+/* A frame with a text above its field's limit is not sent, and the leader would wait in vain. */
+static void test_long_obstacle(void)
+{
+	static const int lengths[] = { WIRE_STRING_MAX + 1, WIRE_TEXT_MAX };
+
+	for (size_t i = 0; i < ARRAY_SIZE(lengths); i++) {
+		struct world *world = world_with_six();
+		char why[WIRE_TEXT_MAX + 1], beginning[WIRE_STRING_MAX + 2];
+
+		snprintf(why, sizeof(why), "unfit: %0*d", lengths[i] - (int)strlen("unfit: "), 1);
+		snprintf(beginning, sizeof(beginning), "%.*s", WIRE_STRING_MAX + 1, why);
+		world_set(world, "a", "drain", "stop");
+		world_fail_checks(world, 1, why);
+		drain(world, 1, 0);
+		world_settle(world, 60000);
+		CU_ASSERT(drain_failed_with(world, beginning));
+		CU_ASSERT_EQUAL(world_runs(world, "a"), 1);
+		world_free(world);
+	}
+}
+
 /* The plan gives n2 to the larger VM, however long its check and its shutdown take. */
 static void check_target_is_kept(const char *method, bool shutdown)
 {
@@ -893,6 +915,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "failback_in_flight_at_first_level", test_failback_in_flight_at_first_level },
 	  { "first_level", test_first_level },
 	  { "stop_without_way_on", test_stop_without_way_on },
+	  { "long_obstacle", test_long_obstacle },
 	  { "stop_keeps_its_target", test_stop_keeps_its_target },
 	  { "shutdown_prefers_live", test_shutdown_prefers_live },
 	  { "shutdown_keeps_partners", test_shutdown_keeps_partners },
