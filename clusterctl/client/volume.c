@@ -50,7 +50,7 @@ char *volume_growing(const json_t *volume)
 
 		if (!field_true(member, "sees_less"))
 			continue;
-		more = mem_printf("%s%s%s", text, *text ? ", " : "waits for ",
+		more = mem_printf("%s%s%s", text, *text ? ", " : "waiting for ",
 				  field_text(member, "node_name"));
 		free(text);
 		text = more;
@@ -58,7 +58,7 @@ char *volume_growing(const json_t *volume)
 	if (*text)
 		return text;
 	free(text);
-	return mem_strdup("now");
+	return mem_strdup(VOLUME_IN_PROGRESS);
 }
 
 char *volume_obstacles(const json_t *volume)

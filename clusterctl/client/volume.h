@@ -15,9 +15,10 @@ char *volume_waits(const json_t *volume);
 char *volume_obstacles(const json_t *volume);
 
 /*
- * The progress of a change of size or disks: "" if there is none; else "waits for n2", or "now".
- * The caller frees it.
+ * The progress of a change of size or disks: "" if there is none; else "waiting for n2", or
+ * VOLUME_IN_PROGRESS. The caller frees it.
  */
+#define VOLUME_IN_PROGRESS "in progress"
 char *volume_growing(const json_t *volume);
 
 /* The fields of a command volume_set. */

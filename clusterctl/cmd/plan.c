@@ -160,7 +160,7 @@ static void show_moves(const struct printer *printer)
 static void show_unplaced(const struct printer *printer)
 {
 	bool stays = printer->planning->kind == PLANNING_DRAIN && !printer->planning->shutdown;
-	const char *const columns[] = { stays ? "STAYS" : "NO PLACE", "WHY", NULL };
+	const char *const columns[] = { stays ? "STAYS" : "UNPLACED", "WHY", NULL };
 	_cleanup_(table_freep) struct table *table = table_new(columns);
 	const json_t *unplaced = json_object_get(printer->json, "unplaced"), *item;
 	size_t i;

@@ -71,8 +71,9 @@ static struct ctl_error error_of_place(const struct session *session,
 				      "run clusterctl vm show %s", name, name);
 	if (is_state(place, "stopped") || is_state(place, "failed"))
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
-				      "%s is %s, so it has no console: run clusterctl vm start %s",
-				      name, place->state, name);
+				      "%s %s, so it has no console: run clusterctl vm start %s",
+				      name, is_state(place, "failed") ? "has failed" : "is stopped",
+				      name);
 	if (is_state(place, "stopping"))
 		return ctl_error_make(EXIT_FAILED, "wrong-state",
 				      "%s is being stopped, so it has no console any more (%s)",

@@ -66,7 +66,7 @@ static void rows_of_portals(struct table *table, const json_t *volume)
 		show_texts(json_object_get(json_object_get(volume, "trial"), "portals"));
 
 	show_line(table, "portals", portals);
-	show_line(table, "tries", tried);
+	show_line(table, "testing", tried);
 }
 
 static void print_volume(struct ctl *ctl, const json_t *volume)
@@ -86,11 +86,11 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "state", field_text(volume, "state"));
 	show_line(table, "reason", field_text(volume, "reason"));
 	show_line(table, "refused", field_text(volume, "refusal"));
-	show_line(table, "waits", waits);
+	show_line(table, "note", waits);
 	show_line(table, "owner", field_text(volume, "owner_name"));
 	if (size)
 		show_line(table, "size", text_format_mib(text, size));
-	show_line(table, "grows", grows);
+	show_line(table, "resize", grows);
 	rows_of_members(table, volume);
 	rows_of_disks(table, volume);
 	table_write(table, stdout, ctl->colour);

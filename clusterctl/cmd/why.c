@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Why a VM is where it is, and where it would go: the planner's own judgement, node by node. */
 #include <stdio.h>
+#include <string.h>
 
 #include "api/json_field.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/explain.h"
@@ -181,25 +183,46 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
+/*
+ * Returns the words that turn a reason into a sentence. Most reasons are written to follow a node's
+ * name in a table. Some have their own subject, and those in a snapshot file can be any text.
+ */
+static const char *subject_for(const struct explain_node *node, const char *why)
+{
+	static const char *const verbs[] = { "accepts ", "cannot ", "could ", "does ", "has ",
+					     "hosts ", "is ", "lacks ", "may ", "would ", NULL };
+
+	if (node->verdict == JUDGE_APART)
+		return "";
+	if (node->verdict >= JUDGE_BREAKS_RULE)
+		return "that is ";
+	if (node->verdict == JUDGE_FULL || strncmp(why, "no ", 3) == 0)
+		return "the node has ";
+	if (strncmp(why, "not ", 4) == 0)
+		return "the node is ";
+	return text_begins_with_any(why, verbs) ? "the node " : "";
+}
+
 static int why_print_node(const struct judged *judged, const struct explain_node *node)
 {
 	_cleanup_(freep) char *why = words_for(judged, node);
 	const char *vm = judged->snapshot->vm_names[judged->vm];
 	const char *name = judged->snapshot->node_names[node->node];
+	const char *subject = subject_for(node, why);
 
 	if (judged->on & plan_bit(node->node))
 		printf("%s is on %s\n", vm, name);
 	else if (is_unknown(judged, node))
 		printf("It is not known whether %s can move to %s, which %s\n", vm, name, why);
 	else if (node->verdict < JUDGE_BREAKS_RULE)
-		printf("%s is not on %s: %s\n", vm, name, why);
+		printf("%s is not on %s: %s%s\n", vm, name, subject, why);
 	else if (!judged->on)
-		printf("%s is off; nothing else prevents it from running on %s: %s\n",
-		       vm, name, why);
+		printf("%s is off; nothing else prevents it from running on %s: %s%s\n",
+		       vm, name, subject, why);
 	else
-		printf("Nothing prevents %s from running on %s: %s\n"
+		printf("Nothing prevents %s from running on %s: %s%s\n"
 		       "To move it there, run clusterctl vm migrate %s %s\n",
-		       vm, name, why, vm, name);
+		       vm, name, subject, why, vm, name);
 	return EXIT_OK;
 }
 

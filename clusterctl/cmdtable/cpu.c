@@ -47,7 +47,7 @@ static const struct cli_command commands[] = {
 
 const struct cli_page page_cpu = {
 	.name = "cpu",
-	.title = "Processors",
+	.title = "CPU compatibility",
 	.brief = "check which nodes VMs can move between",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),

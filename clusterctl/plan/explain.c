@@ -35,9 +35,9 @@ static void write_full(const struct cluster_model *snapshot, const struct explai
 	bool small = too_small(snapshot, judged);
 	int64_t left = small ? node_capacity(snapshot, judged) : judged->left;
 
-	buf_printf(out, "at most %" PRId64 " %s %s, but the VM needs %" PRId64,
-		   left > 0 ? left : 0, units[judged->resource], small ? "for VMs" : "left",
-		   judged->takes);
+	buf_printf(out, "at most %" PRId64 " %s %s, but the VM needs %" PRId64 "%s",
+		   left > 0 ? left : 0, units[judged->resource], small ? "even when empty" : "free",
+		   judged->takes, judged->resource == PLAN_VCPUS ? "" : " MiB");
 }
 
 static void write_barred(const struct cluster_model *snapshot, uint32_t vm, uint32_t node,

@@ -7,13 +7,13 @@
 #include "clusterctl/plan/cluster_model.h"
 #include "placement/explain.h"
 
-/* "no more than 512 MiB left, and it needs 4352", "the best place". */
+/* "at most 512 MiB free, but the VM needs 4352 MiB", "the best choice". */
 void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool move,
 			const struct explain_node *judged, struct buf *out);
 
 /*
- * Why a VM that the plan has left without a place has none: "n1: not up; n2, n3: no more than
- * 512 MiB left, and …". The board as the plan left it. Nodes that are to be
+ * Why a VM that the plan has left without a place has none: "n1: not up; n2, n3: at most
+ * 512 MiB free, but …". The board as the plan left it. Nodes that are to be
  * empty, or taken for dead, are left out.
  */
 void plan_explain_write_all(const struct cluster_model *snapshot, struct assignment *assignment,

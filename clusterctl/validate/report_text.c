@@ -67,7 +67,7 @@ static void print_last(const json_t *last)
 	if (*gone)
 		printf("resolved: %s\n", gone);
 	if (!*fresh && !*gone)
-		printf("nothing has changed\n");
+		printf("no new problems, and none resolved\n");
 }
 
 void validation_print(const struct ctl *ctl, const json_t *validation)

@@ -90,7 +90,7 @@ static char *what_is_in_the_way(const json_t *volume)
 	free(why);
 	why = volume_growing(volume);
 	/* The volume owner is working on it. */
-	if (strcmp(why, "now") == 0)
+	if (strcmp(why, VOLUME_IN_PROGRESS) == 0)
 		*why = '\0';
 	return why;
 }

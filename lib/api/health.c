@@ -272,6 +272,12 @@ static void judge_node(struct health_check *health_check, const json_t *node)
 	health_check->is_expected |= field_true(node, "drained");
 	if (show_node_is_unseen(node))
 		health_found(health_check, STATUS_WARNING, name, "node %s is %s", name, why);
+	else if (field_is(node, "state", "left"))
+		health_found(health_check, STATUS_WARNING, name, "node %s has left%s%s", name,
+			     *why ? ": " : "", why);
+	else if (field_is(node, "state", "daemon-down"))
+		health_found(health_check, STATUS_WARNING, name,
+			     "node %s is in state daemon-down%s%s", name, *why ? ": " : "", why);
 	else if (!field_is(node, "state", "up"))
 		health_found(health_check, STATUS_WARNING, name, "node %s is %s%s%s", name,
 			     *text ? text : field_text(node, "state"), *why ? ": " : "", why);
@@ -369,6 +375,17 @@ static bool restore_has_failed(const json_t *vm)
 	       *field_text(vm, "detail");
 }
 
+/* The text follows "VM web1 ", or "3 VMs " if are_many. The caller frees it. */
+static char *describe_mismatch(const char *wanted, const char *state, bool are_many)
+{
+	if (strcmp(state, "failed") == 0)
+		return mem_printf("should be %s but %s failed", wanted, are_many ? "have" : "has");
+	if (strcmp(state, "unknown") == 0)
+		return mem_printf("should be %s, but %s state is unknown", wanted,
+				  are_many ? "their" : "its");
+	return mem_printf("should be %s but %s %s", wanted, are_many ? "are" : "is", state);
+}
+
 /* A VM that is wanted running, by what it is doing. Returns whether it runs or moves. */
 static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 {
@@ -376,8 +393,8 @@ static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 	const char *state = *field_text(vm, "state") ? field_text(vm, "state") : "unknown";
 	_cleanup_(freep) char *why = show_vm_detail(vm, "NAME");
 	_cleanup_(freep) char *own_why = show_vm_detail(vm, field_text(vm, "name"));
-	_cleanup_(freep) char *one = mem_printf("should be running but is %s", state);
-	_cleanup_(freep) char *many = mem_printf("should be running but are %s", state);
+	_cleanup_(freep) char *one = describe_mismatch("running", state, false);
+	_cleanup_(freep) char *many = describe_mismatch("running", state, true);
 
 	if (state_is_one_of(state, alive) && !restore_has_failed(vm))
 		return true;
@@ -418,8 +435,8 @@ static void judge_unwanted_vm(struct health_check *health_check, const json_t *v
 			      const char *wanted)
 {
 	const char *state = field_text(vm, "state");
-	_cleanup_(freep) char *one = mem_printf("should be %s but is %s", wanted, state);
-	_cleanup_(freep) char *many = mem_printf("should be %s but are %s", wanted, state);
+	_cleanup_(freep) char *one = describe_mismatch(wanted, state, false);
+	_cleanup_(freep) char *many = describe_mismatch(wanted, state, true);
 
 	about(health_check, "vms-unwanted", "");
 	found_vm(health_check, STATUS_WARNING, vm, one, many, field_text(vm, "why"));

@@ -308,10 +308,10 @@ static void test_cases(void)
 		  NULL,
 		  STATUS_WELL, "OK: 2 nodes up, 1 VM in the wanted state" },
 		{ "failed", DOWN, NULL, NULL, "{\"state\": \"failed\", \"detail\": \"no disk\"}",
-		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but is failed: no disk "
+		  STATUS_CRITICAL, "CRITICAL: VM web1 should be running but has failed: no disk "
 		  "(gave up; run clusterctl vm start web1 to try again)" },
 		{ "unknown", UNKNOWN, NULL, NULL, "{\"state\": \"unknown\"}", STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should be running but is unknown" },
+		  "CRITICAL: VM web1 should be running, but its state is unknown" },
 		{ "without quorum", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"last_known\": \"running\", \"why\": \"last "
 		  "known: running on n1; no quorum\", \"protected\": {\"ok\": false}}",
@@ -320,7 +320,7 @@ static void test_cases(void)
 		{ "is being looked for", PASSING, NULL, NULL,
 		  "{\"state\": \"unknown\", \"phase\": \"off\", \"op\": 7, \"why\": \"asked\"}",
 		  STATUS_WARNING,
-		  "WARNING: VM web1 should be running but is unknown: asked" },
+		  "WARNING: VM web1 should be running, but its state is unknown: asked" },
 		{ "waits for a look", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"phase\": \"off\", \"op\": 7, \"detail\": "
 		  "\"waits until n2 (and 1 more) has looked whether it runs there already: it "
@@ -328,14 +328,14 @@ static void test_cases(void)
 		  "it; or vouch that it runs nowhere: "
 		  "clusterctl vm accept --not-running web1\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should be running but is unknown: waits until n2 "
+		  "CRITICAL: VM web1 should be running, but its state is unknown: waits until n2 "
 		  "(and 1 more) has looked whether it runs there already: it was off, and no fence "
 		  "device says that it still is, repair its device or start it; or vouch that it "
 		  "runs nowhere: clusterctl vm accept --not-running web1" },
 		{ "unknown, and why", UNKNOWN, NULL, NULL,
 		  "{\"state\": \"unknown\", \"detail\": \"old\", \"why\": \"n2 is lost\"}",
 		  STATUS_CRITICAL,
-		  "CRITICAL: VM web1 should be running but is unknown: n2 is lost" },
+		  "CRITICAL: VM web1 should be running, but its state is unknown: n2 is lost" },
 		{ "a fault of a disk", DOWN, NULL, NULL,
 		  "{\"state\": \"stopped\", \"detail\": \"n1: disk vda (/a) is not there (no "
 		  "'/a' (uid:6): No such file)\"}",
@@ -402,10 +402,10 @@ static void test_cases(void)
 		{ "clusterd stopped", RUNS_ON, NULL,
 		  "{\"state\": \"left\", \"why\": \"stopped\"}",
 		  "{\"state\": \"unknown\", \"why\": \"n1 has left\"}", STATUS_WARNING,
-		  "WARNING: node n1 is left: stopped (and 1 more)" },
+		  "WARNING: node n1 has left: stopped (and 1 more)" },
 		{ "clusterd away", RUNS_ON, NULL, "{\"state\": \"daemon-down\"}",
 		  "{\"state\": \"unknown\"}", STATUS_WARNING,
-		  "WARNING: node n1 is daemon-down (and 1 more)" },
+		  "WARNING: node n1 is in state daemon-down (and 1 more)" },
 		{ "its node is lost", UNKNOWN, NULL, "{\"state\": \"lost\"}",
 		  "{\"state\": \"unknown\"}", STATUS_CRITICAL,
 		  "CRITICAL: node n1 is lost (and 1 more)" },
@@ -503,7 +503,7 @@ static void test_causes(void)
 				       "protected", "ok", 0, "reason", "no device"));
 	health_judge(status, nodes, vms, NULL, &health);
 	CU_ASSERT_STRING_EQUAL(health.line,
-			       "CRITICAL: VM web8 should be running but is failed: gave up; run "
+			       "CRITICAL: VM web8 should be running but has failed: gave up; run "
 			       "clusterctl vm start web8 to try again (and 1 more)");
 	CU_ASSERT_EQUAL(json_array_size(health.problems), 8);
 	CU_ASSERT_EQUAL_FATAL(json_array_size(health.causes), 2);
@@ -526,10 +526,10 @@ static void test_advice_for_many(void)
 		const char *state, *detail, *command, *text;
 	} cases[] = {
 		{ "unknown", "vouch for it", ": clusterctl vm accept --not-running ",
-		  "2 VMs should be running but are unknown: vouch for it: clusterctl "
+		  "2 VMs should be running, but their state is unknown: vouch for it: clusterctl "
 		  "vm accept --not-running NAME (web1, web2)" },
 		{ "failed", "no disk", NULL,
-		  "2 VMs should be running but are failed: no disk (gave up; run clusterctl vm "
+		  "2 VMs should be running but have failed: no disk (gave up; run clusterctl vm "
 		  "start NAME to try again) (web1, web2)" },
 		{ "paused", "", NULL,
 		  "2 VMs should be running but are paused: from outside the cluster, by virsh or "

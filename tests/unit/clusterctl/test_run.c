@@ -503,7 +503,7 @@ static void test_console(void)
 		{ CONSOLE_OF("stopped", "stopped"),
 		  .err = "a is stopped, so it has no console: run clusterctl vm start a\n" },
 		{ CONSOLE_OF("failed", "running"),
-		  .err = "a is failed, so it has no console: run clusterctl vm start a\n" },
+		  .err = "a has failed, so it has no console: run clusterctl vm start a\n" },
 		{ CONSOLE_OF("stopped", "running"),
 		  .err = "a is not running yet, so it has no console; to see why, run clusterctl "
 			 "vm show a\n" },
@@ -673,7 +673,7 @@ static void test_status(void)
 			      { "{\"do\":\"vms\"}", { OK("[" VM1 "," VM2 "]") } },
 			      { "{\"do\":\"volumes\"}", { OK("[]") } } },
 		  .exit = 2,
-		  .out = "CRITICAL: VM db1 should be running but is failed: evil ?[2J (gave up; "
+		  .out = "CRITICAL: VM db1 should be running but has failed: evil ?[2J (gave up; "
 			 "run clusterctl vm start db1 to try again)\n" },
 		{ .line = "status --json",
 		  .script = { { "{\"do\":\"status\"}", { OK(STATUS) } },

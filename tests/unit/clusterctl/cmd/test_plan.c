@@ -27,6 +27,7 @@
 /* n2 has room for web only if test stops. */
 #define FULL SMALL "{\"name\":\"web\",\"node\":\"n1\",\"memory_mib\":6144},"                       \
 	"{\"name\":\"test\",\"node\":\"n2\",\"memory_mib\":4096,\"priority\":\"low\"}]}"
+#define BARRED(why) SMALL "{\"name\":\"a\",\"memory_mib\":512,\"barred\":{\"n2\":\"" why "\"}}]}"
 
 /* That nothing is in the way is no reason why it is not there. */
 static void test_why_not(void)
@@ -38,7 +39,14 @@ static void test_why_not(void)
 		  .out = "To move it there, run clusterctl vm migrate a n2\n" },
 		{ .line = "why-not off n2 --snapshot -", .input = ROOMY,
 		  .out = "off is off; nothing else prevents it from running on n2: " },
-		{ .line = "why-not a n3 --snapshot -", .input = ROOMY, .out = "a is not on n3: " },
+		{ .line = "why-not a n3 --snapshot -", .input = ROOMY,
+		  .out = "a is not on n3: the node is not up\n" },
+		{ .line = "why-not web n2 --snapshot -", .input = FULL,
+		  .out = "web is not on n2: the node has at most 4096 MiB free, but" },
+		{ .line = "why-not a n2 --snapshot -", .input = BARRED("has no KVM"),
+		  .out = "a is not on n2: the node has no KVM\n" },
+		{ .line = "why-not a n2 --snapshot -", .input = BARRED("its licence is for n1"),
+		  .out = "a is not on n2: its licence is for n1\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
@@ -171,8 +179,9 @@ static void test_tables(void)
 		  .input = FULL,
 		  .exit = 1,
 		  .out = "1 VM cannot be placed.\n"
-			 "NO PLACE  WHY\n"
-			 "web       n2: at most 4096 MiB left, but the VM needs 6144; n3: not up\n"
+			 "UNPLACED  WHY\n"
+			 "web       n2: at most 4096 MiB free, but the VM needs 6144 MiB; "
+			 "n3: not up\n"
 			 "If lower-priority VMs are also stopped (make_room=stop), the VM can be "
 			 "placed.\n" },
 		{ .line = "plan drain n1 --snapshot -",

@@ -316,14 +316,14 @@ static void test_volume_grow(void)
 		  .err = "there is no volume 'w'" },
 		{ .line = "volume show v",
 		  .script = { VOLUME_V("1", "0", "4096", N3_WAITS) },
-		  .out = "grows  waits for n3\n" },
+		  .out = "resize  waiting for n3\n" },
 		{ .line = "volume show v",
 		  .script = { VOLUME_V("1", "1", "4096", ",\"waits_for\":\"w\"") },
-		  .out = "waits  mounting it may have to wait until volume w is also taken over" },
+		  .out = "note  mounting it may have to wait until volume w is also taken over" },
 		{ .line = "volume show v",
 		  .script = { VOLUME_V("1", "1", "4096", "") },
 		  .out = "size  4 GiB\n",
-		  .not_out = "grows" },
+		  .not_out = "resize" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
