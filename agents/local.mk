@@ -96,6 +96,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/graphics_address.h \
 	%D%/vm/guest.c \
 	%D%/vm/guest_faults.c \
+	%D%/vm/guest_waits.c \
+	%D%/vm/guest_waits.h \
 	%D%/vm/handover_watch.c \
 	%D%/vm/host_memory.c \
 	%D%/vm/host_memory.h \
@@ -158,6 +160,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/snapshot_overlay.c \
 	%D%/vm/snapshot_overlay.h \
 	%D%/vm/status_files.c \
+	%D%/vm/storage_times.c \
+	%D%/vm/storage_times.h \
 	%D%/vm/trouble/capture.c \
 	%D%/vm/trouble/capture_files.c \
 	%D%/vm/trouble/capture_files.h \
@@ -267,7 +271,7 @@ noinst_PROGRAMS += tests/agents/clusterd-agent-vm-planted
 tests_agents_clusterd_agent_vm_planted_SOURCES = %D%/vm/main.c tests/agents/planted_cpu.c
 tests_agents_clusterd_agent_vm_planted_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=virConnectGetDomainCapabilities,--wrap=usage_of_node \
-	-Wl,--wrap=migration_progress_pass
+	-Wl,--wrap=usage_of_guest,--wrap=migration_progress_pass
 tests_agents_clusterd_agent_vm_planted_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 # And a watchdog for a node that has none.
@@ -321,6 +325,7 @@ unit_tests += \
 	tests/unit/agents/common/test_serve \
 	tests/unit/agents/vm/test_net_counters \
 	tests/unit/agents/vm/test_node_facts \
+	tests/unit/agents/vm/test_guest_waits \
 	tests/unit/agents/vm/test_proc_usage \
 	tests/unit/agents/vm/test_vm \
 	tests/unit/agents/volume/test_agent \

@@ -39,6 +39,7 @@ struct vm_sweep {
 	uint64_t due_ms; /* of the main thread */
 	/* under lock */
 	struct usage_delta node;
+	struct node_waits waits;
 	uint64_t reported_ms;
 	unsigned turn;
 };
@@ -239,6 +240,9 @@ static Wire__GuestLoad *guest_load(struct agent *agent, const struct found *foun
 	load->cpu = usage_delta_rate(delta, delta->first.cpu_us, delta->last.cpu_us);
 	load->peak = delta->peak > load->cpu ? delta->peak : load->cpu;
 	load->wait = wait_of(delta);
+	load->memory_wait =
+		usage_delta_rate(delta, delta->first.memory_wait_us, delta->last.memory_wait_us);
+	load->io_wait = usage_delta_rate(delta, delta->first.io_wait_us, delta->last.io_wait_us);
 	load->resident_mib = delta->last.memory_mib;
 	load->read_kib_s = kib_s(delta, delta->first.read_bytes, delta->last.read_bytes);
 	load->written_kib_s = kib_s(delta, delta->first.written_bytes, delta->last.written_bytes);
@@ -292,6 +296,7 @@ static void count_guest(struct pass *pass, const struct found *found, uint64_t n
 	net_counters_of_guest(&pass->traffic, guest->cards, guest->cards_n,
 			      &usage.received_bytes, &usage.sent_bytes);
 	pthread_mutex_unlock(&pass->agent->lock);
+	guest_waits_count(&guest->waits, &pass->agent->sweep->waits, found->pid, &usage);
 	usage_delta_add(&guest->delta, &usage, now_ms);
 }
 
@@ -299,6 +304,7 @@ static void pass_count_usage(struct pass *pass, struct vm_sweep *sweep, uint64_t
 {
 	net_counters_read(&pass->traffic);
 	count_node(pass, &sweep->node, now_ms);
+	node_waits_read(&sweep->waits, "", sweep->node.last.memory_wait_us, now_ms);
 	for (size_t i = 0; i < pass->found_n; i++)
 		count_guest(pass, &pass->found[i], now_ms);
 	net_counters_free(&pass->traffic);

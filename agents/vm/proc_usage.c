@@ -19,8 +19,7 @@ static int proc_read_text(const char *path, char text[FILE_SIZE])
 	return len ? 0 : -ESRCH;
 }
 
-/* The number behind a word that begins a line; 0: it is not there. */
-static uint64_t number_after(const char *text, const char *word)
+uint64_t usage_number_after(const char *text, const char *word)
 {
 	size_t len = strlen(word);
 	unsigned long long number = 0;
@@ -42,7 +41,7 @@ static uint64_t ticks_us(uint64_t ticks)
 
 static int read_stat(pid_t pid, struct usage *ret)
 {
-	unsigned long long user, system, pages;
+	unsigned long long faults, user, system, pages;
 	char path[PATH_SIZE], text[FILE_SIZE];
 	const char *name_end;
 
@@ -52,10 +51,11 @@ static int read_stat(pid_t pid, struct usage *ret)
 	name_end = strrchr(text, ')');
 	if (!name_end ||
 	    sscanf(name_end + 1,
-		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu %llu %*s %*s %*s %*s %*s %*s"
-		   " %*s %*s %llu", &user, &system, &pages) != 3)
+		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu %*s %llu %llu %*s %*s %*s %*s %*s %*s"
+		   " %*s %*s %llu", &faults, &user, &system, &pages) != 4)
 		return -ESRCH;
 	ret->cpu_us = ticks_us(user + system);
+	ret->major_faults = faults;
 	ret->memory_mib = pages * (uint64_t)sysconf(_SC_PAGESIZE) >> 20;
 	return 0;
 }
@@ -67,8 +67,8 @@ static void read_io(pid_t pid, struct usage *ret)
 	snprintf(path, sizeof(path), "/proc/%d/io", (int)pid);
 	if (proc_read_text(path, text) < 0)
 		return;
-	ret->read_bytes = number_after(text, "read_bytes:");
-	ret->written_bytes = number_after(text, "write_bytes:");
+	ret->read_bytes = usage_number_after(text, "read_bytes:");
+	ret->written_bytes = usage_number_after(text, "write_bytes:");
 }
 
 int usage_of_guest(pid_t pid, bool whole, struct usage *ret)
@@ -92,14 +92,12 @@ int usage_of_guest(pid_t pid, bool whole, struct usage *ret)
 
 /* ---------------------------------------------------------------- the node */
 
-/* Pressure stall information; 0 where the kernel keeps none. */
-static uint64_t pressure_us(const char *of)
+uint64_t usage_pressure_us(const char *path)
 {
-	char path[PATH_SIZE], text[FILE_SIZE];
+	char text[FILE_SIZE];
 	const char *total;
 	unsigned long long us = 0;
 
-	snprintf(path, sizeof(path), "/proc/pressure/%s", of);
 	total = proc_read_text(path, text) < 0 ? NULL : strstr(text, "total=");
 	return total && sscanf(total, "total=%llu", &us) == 1 ? us : 0;
 }
@@ -117,10 +115,10 @@ int usage_of_node(struct usage *ret)
 		return -EIO;
 	*ret = (struct usage){
 		.cpu_us = ticks_us(user + nice + system + irq + softirq + steal),
-		.cpu_wait_us = pressure_us("cpu"),
-		.memory_wait_us = pressure_us("memory"),
-		.io_wait_us = pressure_us("io"),
-		.memory_mib = number_after(memory, "MemAvailable:") / 1024,
+		.cpu_wait_us = usage_pressure_us("/proc/pressure/cpu"),
+		.memory_wait_us = usage_pressure_us("/proc/pressure/memory"),
+		.io_wait_us = usage_pressure_us("/proc/pressure/io"),
+		.memory_mib = usage_number_after(memory, "MemAvailable:") / 1024,
 		.cpus = (unsigned)sysconf(_SC_NPROCESSORS_ONLN),
 	};
 	return 0;

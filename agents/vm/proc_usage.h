@@ -20,7 +20,8 @@ struct usage {
 	 * node, time in which any process was in that state.
 	 */
 	uint64_t cpu_wait_us;
-	uint64_t memory_wait_us, io_wait_us; /* of a node: the same for memory and disks */
+	uint64_t memory_wait_us, io_wait_us; /* the same for memory and disks; see guest_waits.h */
+	uint64_t major_faults;               /* of a guest's own threads */
 	uint64_t read_bytes, written_bytes;  /* of a guest: disks */
 	uint64_t received_bytes,
 		sent_bytes;  /* network cards, of which others know: net_counters.h */
@@ -34,5 +35,10 @@ struct usage {
  */
 int usage_of_guest(pid_t pid, bool whole, struct usage *ret);
 int usage_of_node(struct usage *ret);
+
+/* Returns the number behind a word that begins a line, or 0 if there is none. */
+uint64_t usage_number_after(const char *text, const char *word);
+/* Reads from a pressure file how long any task was stalled; 0 where the kernel keeps none. */
+uint64_t usage_pressure_us(const char *path);
 
 #endif

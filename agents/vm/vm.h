@@ -23,6 +23,7 @@
 
 #include "agents/common/channel.h"
 #include "agents/common/worker_pool.h"
+#include "agents/vm/guest_waits.h"
 #include "agents/vm/trouble/heartbeat.h"
 #include "agents/vm/trouble/upkeep.h"
 #include "agents/vm/usage_delta.h"
@@ -137,6 +138,7 @@ struct guest {
 	struct vm_disk_job disk_job;   /* … and has this */
 
 	struct usage_delta delta; /* the sweep's alone */
+	struct guest_waits waits; /* the same */
 	char *snapshot;	    /* the same; NULL: none is known */
 };
 

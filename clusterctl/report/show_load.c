@@ -61,6 +61,13 @@ void show_vm_load(struct table *table, const json_t *vm)
 		   load_processors(load, "cpu"), load_processors(load, "peak"),
 		   load_percent(load, "wait"),
 		   text_format_mib(memory, (uint64_t)field_number(load, "resident_mib")));
+	/* A node that cannot measure these reports 0, too. */
+	if (field_number(load, "memory_wait"))
+		show_linef(table, "memory wait", "waits for its node's memory %.1f %% of the time",
+			   load_percent(load, "memory_wait"));
+	if (field_number(load, "io_wait"))
+		show_linef(table, "disk wait", "waits for its disks %.1f %% of the time",
+			   load_percent(load, "io_wait"));
 	if (field_number(load, "balloon_mib"))
 		show_linef(table, "balloon", "leaves the guest %s of its memory",
 			   text_format_mib(memory, (uint64_t)field_number(load, "balloon_mib")));

@@ -26,8 +26,7 @@ static bool is_octal(char c)
 	return c >= '0' && c <= '7';
 }
 
-/* Blanks, line ends and backslashes are written \040 and so on. */
-static void mountinfo_unescape(char *text)
+void mountinfo_unescape(char *text)
 {
 	char *to = text;
 

@@ -30,6 +30,9 @@ void mount_entry_free(struct mount_entry *entry);
 /* Splits a line without its end, in place. False: it is invalid, and has been changed. */
 bool mount_entry_parse(char *line, struct mount_entry *ret);
 
+/* Restores, in place, the blanks, line ends and backslashes that are written \040 and so on. */
+void mountinfo_unescape(char *text);
+
 /* Whether a list of options has that one: "hard", "vers=4.2". */
 bool mount_has_option(const char *options, const char *option);
 

@@ -3,6 +3,7 @@
  * The vm agent of a node that has processors of its own, for the lab, whose nodes are one machine.
  * It reports libvirt's facts, but the host-model from /etc/lab/cpu.xml if that exists, and only the
  * load of the node's own guests. While /etc/lab/endless exists, it gives no migration up.
+ * tests/lab/lib/load.sh explains /etc/lab/cpus, /etc/lab/crowded and /run/lab/cgroup.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +56,30 @@ char *__wrap_virConnectGetDomainCapabilities(virConnectPtr conn, const char *emu
 	return buf_steal_str(&planted);
 }
 
+/* 0: the node has those of the machine. */
+static unsigned planted_cpus(void)
+{
+	char text[16] = "";
+
+	qemu_process_read_file("/etc/lab/cpus", text, sizeof(text) - 1);
+	return (unsigned)strtoul(text, NULL, 10);
+}
+
+__typeof__(usage_of_guest) __real_usage_of_guest, __wrap_usage_of_guest;
+
+/* On CPUs of its own, a guest would have run while it waited for those of the machine. */
+int __wrap_usage_of_guest(pid_t pid, bool whole, struct usage *ret)
+{
+	bool never_waits = planted_cpus() && access("/etc/lab/crowded", F_OK) < 0;
+	int r = __real_usage_of_guest(pid, whole || never_waits, ret);
+
+	if (r == 0 && never_waits) {
+		ret->cpu_us += ret->cpu_wait_us;
+		ret->cpu_wait_us = 0;
+	}
+	return r;
+}
+
 int __real_usage_of_node(struct usage *ret);
 int __wrap_usage_of_node(struct usage *ret);
 
@@ -71,6 +96,11 @@ int __wrap_usage_of_node(struct usage *ret)
 	int r = __real_usage_of_node(ret);
 
 	ret->cpu_us = 0;
+	ret->cpus = planted_cpus() ?: ret->cpus;
+	if (planted_cpus() && access("/etc/lab/crowded", F_OK) < 0)
+		ret->cpu_wait_us = 0;
+	ret->memory_wait_us = usage_pressure_us("/run/lab/cgroup/memory.pressure");
+	ret->io_wait_us = usage_pressure_us("/run/lab/cgroup/io.pressure");
 	qemu_process_each(add_guest, ret);
 	return r;
 }
