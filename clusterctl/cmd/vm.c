@@ -233,6 +233,12 @@ static void line_of_time(struct table *table, const char *key, json_int_t ms, co
 	show_line(table, key, ms > 0 ? text_format_ms(text, (uint64_t)ms) : else_as);
 }
 
+static void line_of_percent(struct table *table, const json_t *vm, const char *key)
+{
+	if (field_number(vm, key))
+		show_linef(table, key, "%" JSON_INTEGER_FORMAT " %%", field_number(vm, key));
+}
+
 static void lines_of_settings(struct table *table, const json_t *vm, const json_t *nodes)
 {
 	static const char *const affinity[] = { "apart", "spread", "together", "near" };
@@ -246,6 +252,8 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	show_line(table, "ha", field_true(vm, "no_ha") ? "no" : "yes");
 	show_line(table, "balance", field_true(vm, "no_balance") ? "no" : "yes");
 	show_line(table, "protect_network", field_true(vm, "no_protect_network") ? "no" : "");
+	line_of_percent(table, vm, "max_cpu_wait");
+	line_of_percent(table, vm, "max_memory_wait");
 	show_line(table, "drain", field_text(vm, "drain"));
 	show_line(table, "priority", field_text(vm, "priority"));
 	show_line(table, "owners", *owners ? owners : "all nodes");

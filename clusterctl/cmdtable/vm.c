@@ -42,6 +42,11 @@ static const struct cli_key set_keys[] = {
 	{ "balance", "yes|no", "whether the VM may be moved when its node is too busy" },
 	{ "protect_network", "yes|no",
 	  "whether the VM moves off a node whose bridge has no uplink" },
+	{ "max_cpu_wait", "PERCENT|default",
+	  "share of the time that the VM may wait for a CPU before the balancer acts, like 5%" },
+	{ "max_memory_wait", "PERCENT|default",
+	  "share of the time that the VM may wait for its node's memory before the balancer acts, "
+	  "like 2%" },
 	{ "drain", "live|quick|stop|leave", "what happens to the VM when its node is drained" },
 	{ "owners", "NODE,...|all", "nodes that may run the VM", CLI_NODE },
 	{ "prefer", "NODE,...", "preferred nodes, in order of preference", CLI_NODE },

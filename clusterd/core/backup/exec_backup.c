@@ -74,7 +74,7 @@ static void add_partial_mark(Wire__BackupOrder *order, const Wire__Vm *vm)
 		add_param(order, "partial", "");
 }
 
-static void add_time(Wire__BackupOrder *order, const char *key, uint32_t count, const char *unit)
+static void add_number(Wire__BackupOrder *order, const char *key, uint32_t count, const char *unit)
 {
 	_cleanup_(freep) char *value = count ? mem_printf("%" PRIu32 "%s", count, unit) : NULL;
 
@@ -122,10 +122,12 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "quick_if_needed", vm->quick_if_needed ? "yes" : NULL);
 	add_setting(order, "postcopy_if_needed", vm->postcopy_if_needed ? "yes" : NULL);
 	add_setting(order, "on_hang", vm->on_hang);
-	add_time(order, "hang_timeout", vm->hang_timeout_s, "s");
-	add_time(order, "stop_timeout", vm->stop_timeout_s, "s");
-	add_time(order, "max_blackout", vm->max_blackout_ms, "ms");
-	add_time(order, "max_move", vm->max_move_s, "s");
+	add_number(order, "hang_timeout", vm->hang_timeout_s, "s");
+	add_number(order, "stop_timeout", vm->stop_timeout_s, "s");
+	add_number(order, "max_blackout", vm->max_blackout_ms, "ms");
+	add_number(order, "max_move", vm->max_move_s, "s");
+	add_number(order, "max_cpu_wait", vm->max_cpu_wait, "%");
+	add_number(order, "max_memory_wait", vm->max_memory_wait, "%");
 	add_nodes(state, order, "owners", vm->possible_owners, vm->n_possible_owners);
 	add_nodes(state, order, "prefer", vm->preferred_owners, vm->n_preferred_owners);
 	add_after(state, order, vm);

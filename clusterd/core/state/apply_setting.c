@@ -8,10 +8,31 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/settings.h"
 #include "messages/cluster.h"
+#include "messages/load.h"
 #include "wire/limits.h"
 
 /* The first release has cut what is wrong with a long value there. */
 enum { FIRST_WHY_MAX = 299 };
+
+/* An older cluster may have such a pair already: it may keep its values, or bring them closer. */
+static bool thresholds_agree(struct apply *apply, enum setting_id id, const char *value)
+{
+	unsigned high = (unsigned)state_setting_number(apply->state, SET_BALANCE_HIGH_PERCENT);
+	unsigned low = (unsigned)state_setting_number(apply->state, SET_BALANCE_LOW_PERCENT);
+	unsigned wanted = (unsigned)setting_number(value);
+
+	if (id == SET_BALANCE_LOW_PERCENT && wanted > high && wanted > low) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_LOAD_LOW_ABOVE_HIGH, wanted,
+			     high);
+		return false;
+	}
+	if (id == SET_BALANCE_HIGH_PERCENT && wanted < low && wanted < high) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_LOAD_HIGH_BELOW_LOW, wanted,
+			     low);
+		return false;
+	}
+	return true;
+}
 
 void apply_setting_set(struct apply *apply)
 {
@@ -37,6 +58,9 @@ void apply_setting_set(struct apply *apply)
 		apply_refuse_within(apply, why, FIRST_WHY_MAX);
 		return;
 	}
+	if (apply_has(apply, FEATURE_WAIT_LIMITS) &&
+	    !thresholds_agree(apply, (enum setting_id)(id - 1), set->value))
+		return;
 	record.id = apply->id = id;
 	record.name = (char *)setting->name;
 	record.value = set->value;

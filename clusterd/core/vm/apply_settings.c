@@ -17,6 +17,7 @@
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
+#include "messages/load.h"
 #include "messages/vm.h"
 
 typedef bool set_fn(struct apply *apply, Wire__Vm *vm, const char *value);
@@ -140,6 +141,38 @@ static bool set_balance(struct apply *apply, Wire__Vm *vm, const char *value)
 		return false;
 	vm->no_balance = !yes;
 	return true;
+}
+
+/* 0 is stored for the default. "0%" is refused, because it reads as "must never wait". */
+static bool wait_limit(struct apply *apply, const char *key, const char *value, uint32_t *ret)
+{
+	size_t digits = strspn(value, "0123456789");
+	_cleanup_(freep) char *number = mem_strndup(value, digits);
+	const char *unit = value + digits;
+	uint64_t percent;
+
+	if (!*value || strcmp(value, "default") == 0) {
+		*ret = 0;
+		return true;
+	}
+	if ((*unit && strcmp(unit, "%") != 0 && strcmp(unit, " %") != 0) ||
+	    text_parse_uint(number, 1, 100, &percent) < 0) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_LOAD_LIMIT_INVALID, key,
+			     value);
+		return false;
+	}
+	*ret = (uint32_t)percent;
+	return true;
+}
+
+static bool set_max_cpu_wait(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	return wait_limit(apply, "max_cpu_wait", value, &vm->max_cpu_wait);
+}
+
+static bool set_max_memory_wait(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	return wait_limit(apply, "max_memory_wait", value, &vm->max_memory_wait);
 }
 
 static bool set_protect_network(struct apply *apply, Wire__Vm *vm, const char *value)
@@ -361,6 +394,8 @@ static const struct {
 	{ "managed", set_managed },
 	{ "template", set_template, FEATURE_TEMPLATES },
 	{ "balance", set_balance },
+	{ "max_cpu_wait", set_max_cpu_wait, FEATURE_WAIT_LIMITS },
+	{ "max_memory_wait", set_max_memory_wait, FEATURE_WAIT_LIMITS },
 	{ "protect_network", set_protect_network, FEATURE_UPLINKS },
 	{ "drain", set_drain },
 	{ "owners", set_owners },

@@ -113,6 +113,8 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 	vm->on_hang = source->on_hang;
 	vm->hang_timeout_s = source->hang_timeout_s;
 	vm->no_balance = source->no_balance;
+	vm->max_cpu_wait = source->max_cpu_wait;
+	vm->max_memory_wait = source->max_memory_wait;
 	vm->no_protect_network = source->no_protect_network;
 	vm->max_blackout_ms = source->max_blackout_ms;
 	vm->max_move_s = source->max_move_s;

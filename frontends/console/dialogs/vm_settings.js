@@ -9,7 +9,8 @@ const FIRST = ["memory", "vcpus", "ha", "priority", "tags", "notes"];
 export const BACKUP_KEYS = ["backup", "backup_to", "backup_keep"];
 const GROUPS = {
   "Backups": BACKUP_KEYS,
-  "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance", "protect_network"],
+  "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance", "protect_network",
+    "max_cpu_wait", "max_memory_wait"],
   "Start, stop and hangs": ["boot", "after", "ready", "stop_timeout", "on_guest_shutdown", "on_hang", "hang_timeout",
     "cold_start_on_lost_save"],
   "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "postcopy_if_needed", "cpu"],
@@ -17,12 +18,13 @@ const GROUPS = {
 const TITLES = { vcpus: "Virtual CPUs", boot: "Boot order", ha: "Failover",
   backup: "Schedule", backup_to: "Backup store", backup_keep: "Keep" };
 // An emptied field means this.
-const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started" };
+const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started",
+  max_cpu_wait: "default", max_memory_wait: "default" };
 
 /** The settings of a VM's record, as `vm set` takes them. */
 function settingsOf(vm) {
   const yes = value => value ? "yes" : "no";
-  const time = (value, unit) => value ? value + unit : "";
+  const amount = (value, unit) => value ? value + unit : "";
   const nodes = ids => ids.map(id => model.nodes.find(node => node.id === id)?.name).join(",");
   const size = value => value % 1024 ? `${value}M` : `${value / 1024}G`;
   const range = (now, most, format) => now && now !== most ? `${format(now)}/${format(most)}` : format(most);
@@ -37,8 +39,9 @@ function settingsOf(vm) {
     cold_start_on_lost_save: yes(vm.cold_start_on_lost_save), quick_if_needed: yes(vm.quick_if_needed),
     owners: nodes(vm.possible_owners), prefer: nodes(vm.preferred_owners),
     os: vm.is_windows ? "windows" : "other", on_guest_shutdown: vm.restart_on_shutdown ? "restart" : "stop",
-    stop_timeout: time(vm.stop_timeout_s, "s"), hang_timeout: time(vm.hang_timeout_s, "s"),
-    downtime: time(vm.max_blackout_ms, "ms"), migration_timeout: time(vm.max_move_s, "s"),
+    stop_timeout: amount(vm.stop_timeout_s, "s"), hang_timeout: amount(vm.hang_timeout_s, "s"),
+    downtime: amount(vm.max_blackout_ms, "ms"), migration_timeout: amount(vm.max_move_s, "s"),
+    max_cpu_wait: amount(vm.max_cpu_wait, "%"), max_memory_wait: amount(vm.max_memory_wait, "%"),
   };
 }
 

@@ -10,7 +10,7 @@
       loop:
         - [setting, {name: vm.stop_timeout_s, value: 83}]
         - [volume, {name: store, where: "dir:{{ store }}", create: {declared-shared: true, for: backups}}]
-        - [vm, {name: web1, definition: "{{ web1 }}", settings: {tags: [web, a-b], stop_timeout: 1m}, state: running}]
+        - [vm, {name: web1, definition: "{{ web1 }}", settings: {tags: [web, a-b], stop_timeout: 1m, max_cpu_wait: 90%}, state: running}]
         - [node, {name: n1, state: drained, settings: {failure_domain: rack1}}]
         - [node, {name: n1, state: active, settings: {failure_domain: ""}}]
         - [vm, {name: web1, definition: "{{ web1 | replace('</name>', '</name><title>new</title>') }}"}]

@@ -449,7 +449,8 @@ before() {
 changed_settings=()
 # set_for_now NAME VALUE: until the case ends.
 set_for_now() {
-	changed_settings+=("$1=$(ctl settings get "$1")")
+	# The last change is undone first: one setting may limit another.
+	changed_settings=("$1=$(ctl settings get "$1")" "${changed_settings[@]}")
 	done_ ctl settings set "$1" "$2"
 }
 

@@ -34,7 +34,7 @@ standby_is_current() { [[ $(ctl replica list --json | field '[(c["standby"] or {
 
 pair_sites
 add_heavy_stepping
-done_ ctl vm set $name ha=no backup_keep=5 priority=high on_hang=none
+done_ ctl vm set $name ha=no backup_keep=5 priority=high on_hang=none max_cpu_wait=95% max_memory_wait=92%
 done_ ctl vm start $name
 steps_on
 done_ ctl replica add $name --to "$peer" --every 1h
@@ -47,10 +47,12 @@ done_ ctl replica switch $name --plan
 note "a switch that is killed"
 switch_with_deaths
 has_moved near far 0
+limits='d["max_cpu_wait"], d["max_memory_wait"]'
+equal "its limits at the far site" "(95, 92)" "$(far vm_of $name "$limits")"
 equal "what the near site warns of" "" "$(vm_of $name 'd["site"]["problem"]')"
 
 note "the line is cut after the hand-over"
-done_ far ctl vm set $name ha=yes backup_keep= on_hang=
+done_ far ctl vm set $name ha=yes backup_keep= on_hang= max_cpu_wait=default
 boots=$(step_boots)
 /usr/bin/python3 -IS -c 'import fcntl, os, sys, time
 with open(sys.argv[1], "w") as lock:
@@ -75,6 +77,7 @@ note "$(<"$scratch/first")" "$(<"$scratch/second")"
 has_moved far near "$boots"
 equal "its settings, of which the far site has cleared three" "(False, False, 'tell', 'high')" \
 	"$(vm_of $name 'd["no_ha"], d["backup"]["keep"] == "5", d["on_hang"], d["priority"]')"
+equal "its limits, of which the far site has cleared one" "(0, 92)" "$(vm_of $name "$limits")"
 ! grep "was not set" "$scratch/first" "$scratch/second" || fail "a setting was refused"
 
 note "a VM that is off stays off"

@@ -22,6 +22,7 @@ class Set(Plain):
         ("postcopy_if_needed=yes", "postcopy_if_needed", True), ("tags=+a", "tags", ["a"]),
         ("notes=it's <b>\"x\"</b>; $HOME", "notes", "it's <b>\"x\"</b>; $HOME"),
         ("backup=sun 03:00", "schedule", "sun 03:00"), ("backup=no", "schedule", ""),
+        *((f"{key}={word}", key, value) for key in ("max_cpu_wait", "max_memory_wait") for word, value in (("5%", 5), ("default", 0))),
         ("backup_keep=2", "keep", "2"), ("backup_keep=6", "keep", "6"),
         *((f"{rule}={label}", rule, label) for rule in ("apart", "together", "spread", "near") for label in (rule[0], rule[0], "")),
         ("memory=24M", "memory", 24), ("memory=32M", "memory", None), ("vcpus=1/2", "vcpus", 2), ("vcpus=1/3", "vcpus", 3),

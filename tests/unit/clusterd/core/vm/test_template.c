@@ -144,10 +144,15 @@ static void test_source_changes(void)
 	origin = origin_of(world, "web", false);
 	world_set(world, "web", "drain", "stop");
 	world_set(world, "web", "on_hang", "reset");
+	world_raise_level(world, FEATURE_WAIT_LIMITS);
+	world_set(world, "web", "max_cpu_wait", "5%");
+	world_set(world, "web", "max_memory_wait", "2%");
 	add(world, "copy", "/v/copy", NULL, &origin);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(world_vm(world, "copy"));
 	CU_ASSERT_EQUAL(world_vm(world, "copy")->drain, WIRE__VM__DRAIN__STOP);
 	CU_ASSERT_STRING_EQUAL(world_vm(world, "copy")->on_hang, "reset");
+	CU_ASSERT_EQUAL(world_vm(world, "copy")->max_cpu_wait, 5);
+	CU_ASSERT_EQUAL(world_vm(world, "copy")->max_memory_wait, 2);
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_CLONED, "source=web"), 1);
 
 	world_remove_vm(world, "web");
