@@ -37,6 +37,9 @@ noinst_LIBRARIES += %D%/libplacement.a
 	%D%/plan.h \
 	%D%/preempt.c \
 	%D%/preempt.h \
+	%D%/repair.c \
+	%D%/repair.h \
+	%D%/repair_headroom.c \
 	%D%/rule_validation.c \
 	%D%/rule_validation.h \
 	%D%/vm_group.c \
@@ -51,6 +54,7 @@ unit_tests += tests/unit/placement/test_optimum
 unit_tests += tests/unit/placement/test_move_time
 unit_tests += tests/unit/placement/test_offload
 unit_tests += tests/unit/placement/test_place
+unit_tests += tests/unit/placement/test_repair
 unit_tests += tests/unit/placement/test_rule_validation
 unit_tests += tests/unit/placement/test_walk
 
