@@ -329,10 +329,13 @@ int bootstrap_command(const struct bootstrap *genesis, const char *uuid, uint64_
 	for (size_t i = 0; i < genesis->nodes_n; i++)
 		birth->nodes[birth->n_nodes++] =
 			make_node(&genesis->nodes[i], genesis->token_ms != 0);
-	if (genesis->migration_network) {
-		birth->settings = mem_new(Wire__Setting *);
+	birth->settings = mem_new_array(Wire__Setting *, 2);
+	if (genesis->migration_network)
 		birth->settings[birth->n_settings++] =
 			make_setting(SET_MIGRATION_NETWORK, genesis->migration_network);
+	if (genesis->balances) {
+		birth->settings[birth->n_settings] = make_setting(SET_BALANCE_MODE, "automatic");
+		birth->settings[birth->n_settings++]->is_preset = true;
 	}
 	*ret = command;
 	return 0;

@@ -29,6 +29,7 @@ struct bootstrap {
 	const char *name;
 	uint32_t token_ms; /* of the ring (core/cluster/corosync_conf.h); 0: clusterd keeps none */
 	const char *migration_network; /* the setting of that name; NULL: it has its default */
+	bool balances; /* balance.mode is preset to automatic */
 	struct bootstrap_node nodes[GENESIS_NODES_MAX];
 	size_t nodes_n;
 };

@@ -29,6 +29,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/history.h \
 	%D%/control/overview.c \
 	%D%/control/overview.h \
+	%D%/control/read_balance.c \
 	%D%/control/read_maintenance.c \
 	%D%/control/read_outside.c \
 	%D%/control/read_private.h \

@@ -48,7 +48,7 @@ struct options {
 static const char usage[] =
 	"Usage: clusterd [-c FILE]\n"
 	"       clusterd [-c FILE] --init --name NAME --node ID=NAME,ADDRESS[,OPTION]… …\n"
-	"                 [--ring PROFILE] [--migration-network NETWORK]\n"
+	"                 [--ring PROFILE] [--migration-network NETWORK] [--balance]\n"
 	"       clusterd [-c FILE] --force-new-cluster [--yes NAME]\n"
 	"       clusterd [-c FILE] --restore FILE [--as NODE] [--yes NAME]\n"
 	"       clusterd [-c FILE] --restore FILE --bare --node … --ring PROFILE --yes NAME\n\n"
@@ -65,6 +65,7 @@ static const char usage[] =
 	"      --ring PROFILE let clusterd manage corosync.conf on all nodes; PROFILE is the\n"
 	"                     token timeout: lan (3 s), fast (1 s), or a duration\n"
 	"      --migration-network NETWORK  set migration.network, such as 10.9.0.0/24\n"
+	"      --balance      balance automatically, where that is safe for Corosync\n"
 	"      --force-new-cluster  continue alone from this node's store; stop clusterd first\n"
 	"      --restore FILE       continue alone from a backup; this node must have no store\n"
 	"      --as NODE            restore as NODE, not as the node that created the backup\n"
@@ -88,7 +89,7 @@ static bool is_whole_for_bare(const struct options *options)
 
 	return options->restore && options->yes && !options->as && given->nodes_n == 1 &&
 	       given->nodes[0].links_n && given->token_ms && !given->name &&
-	       !given->migration_network;
+	       !given->migration_network && !given->balances;
 }
 
 /* -1: go on; else the exit. */
@@ -101,6 +102,7 @@ static int parse_options(int argc, char **argv, struct options *options)
 		{ "node", required_argument, NULL, 'N' },
 		{ "ring", required_argument, NULL, 'r' },
 		{ "migration-network", required_argument, NULL, 'm' },
+		{ "balance", no_argument, NULL, 'b' },
 		{ "force-new-cluster", no_argument, NULL, 'F' },
 		{ "restore", required_argument, NULL, 'R' },
 		{ "as", required_argument, NULL, 'A' },
@@ -137,6 +139,9 @@ static int parse_options(int argc, char **argv, struct options *options)
 		case 'm':
 			if (bootstrap_set_network(&options->genesis, optarg, why, sizeof(why)) < 0)
 				return config_error(why);
+			break;
+		case 'b':
+			options->genesis.balances = true;
 			break;
 		case 'F':
 			options->force = true;
@@ -179,6 +184,8 @@ static int parse_options(int argc, char **argv, struct options *options)
 	     options->genesis.migration_network))
 		return config_error(
 			"--name, --node, --ring and --migration-network require --init");
+	if (options->genesis.balances && !options->init)
+		return config_error("--balance requires --init");
 	if (options->init + options->force + (options->restore != NULL) > 1)
 		return config_error("--init, --force-new-cluster and --restore are mutually "
 				    "exclusive");

@@ -69,7 +69,7 @@ static bool create_init_store(struct setup *setup, struct ctl_error *ret_error)
 		return false;
 	status = setup_run(ret_error, "clusterd", "--init", "--name",
 			   field_text(setup->wanted, "cluster"), "--ring",
-			   field_text(setup->wanted, "profile"), "--node", node,
+			   field_text(setup->wanted, "profile"), "--node", node, "--balance",
 			   network ? "--migration-network" : NULL, network, NULL);
 	if (status == EXIT_HAS_CLUSTER && setup->same)
 		ctl_error_free(ret_error);
@@ -99,12 +99,30 @@ static bool create_cluster(struct setup *setup, const char *conf_why, struct ctl
 	return setup_start(setup, ret_error) && setup_finish(setup, ret_error);
 }
 
+/* The cluster is asked, since a repeated create finds whatever mode has been set since. */
+static void create_say_balancing(struct ctl *ctl)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *balance = NULL;
+
+	if (!ctl_ask_object(ctl, ctl_request("balance"), &balance, &error) ||
+	    !field_is(balance, "mode", "automatic"))
+		return;
+	if (field_true(balance, "automatic"))
+		ctl_say("balance.mode is automatic: the cluster migrates VMs off busy nodes; see "
+			"clusterctl balance status");
+	else
+		ctl_say("balance.mode is automatic, but the cluster only recommends migrations for "
+			"now, because %s", field_text(balance, "why_not_automatic"));
+}
+
 static int create_print_result(struct ctl *ctl, const json_t *wanted)
 {
 	const json_t *links = json_object_get(wanted, "links");
 
 	ctl_say("cluster %s is running; this node is %s at %s", field_text(wanted, "cluster"),
 		field_text(wanted, "node"), json_string_value(json_array_get(links, 0)));
+	create_say_balancing(ctl);
 	setup_say_ports();
 	return ctl->json ? ctl_print_json(json_deep_copy(wanted)) : EXIT_OK;
 }

@@ -169,6 +169,9 @@ static void print_operation(struct ctl *ctl, const json_t *operation, const json
 	show_line(table, "outcome", field_text(operation, "outcome"));
 	show_line(table, "text", field_text(operation, "text"));
 	show_line(table, "requested by", field_text(operation, "reason"));
+	if (!field_is(operation, "cause", "unstated"))
+		show_line(table, "cause", field_text(operation, "cause"));
+	show_line(table, "relief", field_text(json_object_get(operation, "relief"), "text"));
 	show_line(table, "begun", show_time(text, field_number(operation, "begun_ms")));
 	if (field_number(operation, "ended_ms"))
 		show_line(table, "ended", show_time(text, field_number(operation, "ended_ms")));

@@ -36,11 +36,46 @@ static const struct cli_command commands[] = {
 		.run = cmd_balance,
 		.brief = "spread the VMs evenly over the nodes",
 		.help = "Shows which VMs should move so that no node is overloaded, and memory use "
-			"and recent load are about even; --now moves them. The setting "
-			"balance.mode controls what the cluster does automatically when a node "
-			"stays too busy.",
+			"and recent load are about even; --now moves them. To see what the "
+			"cluster does automatically, use balance status.",
 		.example = "  clusterctl balance\n"
 			   "  clusterctl balance --now",
+	},
+	{
+		.words = "balance status",
+		.role = ROLE_READER,
+		.run = cmd_balance_status,
+		.brief = "show what automatic balancing is doing, and why",
+		.help = "Shows whether the cluster migrates VMs automatically, what holds it back, "
+			"and which migrations are next. Also lists what no migration can fix at "
+			"the moment, and the recent migrations with their expected and measured "
+			"relief.",
+		.example = "  clusterctl balance status",
+	},
+	{
+		.words = "balance pause",
+		.role = ROLE_OPERATOR,
+		.options = {
+			{ "for", "TIME", "how long to pause, at most 30d; default: 1h", CLI_TIME },
+			{ "reason", "TEXT", "reason to show in clusterctl balance status" },
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_balance_pause,
+		.brief = "pause all optional migrations for a time",
+		.help = "Stops the cluster from migrating VMs for load, rules, preferences or "
+			"capacity. Such migrations that are under way are cancelled, unless they "
+			"are about to finish. Failovers, drains, patching, manual migrations and "
+			"migrations away from a lost uplink continue to work.",
+		.example = "  clusterctl balance pause --for 4h --reason 'month-end closing'",
+	},
+	{
+		.words = "balance resume",
+		.role = ROLE_OPERATOR,
+		.flags = CLI_CHANGES,
+		.run = cmd_balance_resume,
+		.brief = "end a pause of automatic balancing",
+		.help = "Ends the pause before the time set with balance pause is up.",
+		.example = "  clusterctl balance resume",
 	},
 	{
 		.words = "consolidate",

@@ -39,7 +39,7 @@ static const struct cli_key set_keys[] = {
 	{ "managed", "yes|no", "whether the cluster starts, moves and restarts the VM" },
 	{ "template", "yes|no",
 	  "whether the VM is a template, which can be cloned but never starts" },
-	{ "balance", "yes|no", "whether the VM may be moved when its node is too busy" },
+	{ "balance", "yes|no", "whether the balancer may migrate the VM" },
 	{ "protect_network", "yes|no",
 	  "whether the VM moves off a node whose bridge has no uplink" },
 	{ "max_cpu_wait", "PERCENT|default",

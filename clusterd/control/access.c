@@ -52,6 +52,7 @@ static const struct operation {
 	{ "node_drain", { "name", "for_s", "shutdown" } },
 	{ "node_resume", { "name", "failback" } },
 	{ "fence_test", { "name", "node" } },
+	{ "balance_pause", { "for_s", "reason", "resume" } },
 };
 
 static bool has_only_its_fields(const struct operation *operation, json_t *body)

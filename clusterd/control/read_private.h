@@ -52,4 +52,7 @@ read_page_fn read_maintenance, read_turn, read_versions;
 read_page_fn read_problems, read_history, read_usage, read_tally, read_keys, read_channels,
 	read_outbox, read_notice;
 
+/* read_balance.c */
+read_page_fn read_balance;
+
 #endif

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/spelling.h"
+#include "clusterd/core/balance/apply_balance.h"
 #include "clusterd/core/job/apply_job.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
@@ -41,6 +42,8 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_JOB_STATE] = apply_job_state,
 	[WIRE__COMMAND__BODY_JOB_CANCEL] = apply_job_cancel,
 	[WIRE__COMMAND__BODY_JOB_LOST] = apply_job_lost,
+	[WIRE__COMMAND__BODY_BALANCE_PAUSE] = apply_balance_pause,
+	[WIRE__COMMAND__BODY_BALANCE_STEP] = apply_balance_step,
 	[WIRE__COMMAND__BODY_MEASURE_REPORT] = apply_measure_report,
 	[WIRE__COMMAND__BODY_NODE_DRAIN] = apply_node_drain,
 	[WIRE__COMMAND__BODY_DRAIN_END] = apply_drain_end,
@@ -488,6 +491,7 @@ static void dispatch_command(struct apply *apply)
 				  state_vm_named(apply->state, apply->command->vm_cancel->name),
 				  "cancel");
 	apply_ring_follow(apply);
+	apply_unrest_follow(apply);
 }
 
 /* The event is recorded once for as long as nothing else happens, however often it is tried. */

@@ -58,6 +58,7 @@ static void forget_proposals(struct leader *leader)
 
 	leader->placed_ms = leader->voters_ms = leader->leaving_ms = 0;
 	leader->halted_ms = leader->armed_ms = leader->ring_ms = leader->maintained_ms = 0;
+	leader->reliefs_are_known = false;
 	for (size_t i = 0; i < sizeof(leader->nodes) / sizeof(leader->nodes[0]); i++)
 		leader->nodes[i].proposed_ms = leader->nodes[i].drained_ms = 0;
 	idmap_each (&leader->vms, i, watched)
@@ -96,8 +97,8 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	if (!halt) {
 		leader_uplinks(core, update);
 		leader_follow(core, update);
-		leader_balance(core, update);
 	}
+	leader_balance(core, update);
 	leader_jobs(core, update);
 	leader_maintenance(core, update);
 	leader_moves(core, update);

@@ -9,6 +9,15 @@
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/start_queue.h"
 
+/* What events of the balancer are about. */
+enum balance_topic {
+	BALANCE_TOPIC_PRESSURE,
+	BALANCE_TOPIC_ORDER,
+	BALANCE_TOPIC_STUCK_NODE,
+	BALANCE_TOPIC_STUCK_VM,
+	BALANCE_TOPICS
+};
+
 /* A node as the leader remembers it, on its own clock. */
 struct watched_node {
 	Wire__Node__State state;
@@ -26,6 +35,7 @@ struct watched_node {
 	uint64_t proposed_ms;
 	uint64_t drained_ms;		/* that its drain is over was proposed last */
 	uint64_t turn, turn_ms;		/* the entry of its step of maintenance, and since when */
+	uint64_t told_ms[BALANCE_TOPICS];	/* of the last such event; 0: there was none */
 };
 
 struct watched_vm {
@@ -72,7 +82,8 @@ struct leader {
 	uint64_t voters_ms;		/* other voters were proposed last */
 	uint64_t leaving_ms;		/* and the removal of a leaving node */
 	uint64_t balanced_ms;		/* it was looked whether nodes are too busy */
-	uint64_t advised, advised_ms;	/* nodes that were reported as too busy, and when last */
+	uint64_t reliefs_ms;		/* optional migrations were looked at last … */
+	bool reliefs_are_known;		/* … and none was under way, or still to be measured */
 	uint64_t halted_ms;		/* that all VMs are off was proposed last */
 	uint64_t tests_ms;		/* a fence test without an executor was ended last */
 	uint64_t armed_ms;		/* that the cluster is armed again was proposed last */
@@ -218,7 +229,7 @@ void leader_evacuees_forget(struct leader *leader);
 /* clusterd/core/cluster/leader_stop.c: all VMs are stopped. */
 void leader_stop(struct core *core, struct update *update);
 
-/* clusterd/core/balance/leader_balance.c: VMs leave nodes that are too busy. */
+/* clusterd/core/balance/leader_balance.c: optional migrations. */
 void leader_balance(struct core *core, struct update *update);
 
 /* clusterd/core/vm/leader_uplink.c: VMs leave bridges that have lost their uplink. */

@@ -21,11 +21,21 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/backup/leader_backup.c \
 	%D%/backup/schedule.c \
 	%D%/backup/schedule.h \
+	%D%/balance/apply_balance.c \
+	%D%/balance/apply_balance.h \
+	%D%/balance/arbiter.c \
+	%D%/balance/arbiter.h \
 	%D%/balance/balance.c \
 	%D%/balance/balance.h \
+	%D%/balance/comeback.c \
+	%D%/balance/comeback.h \
 	%D%/balance/leader_balance.c \
+	%D%/balance/order.c \
+	%D%/balance/order.h \
 	%D%/balance/pressure.c \
 	%D%/balance/pressure.h \
+	%D%/balance/relief.c \
+	%D%/balance/relief.h \
 	%D%/broadcast.c \
 	%D%/cluster/halt_deadline.h \
 	%D%/core.c \
@@ -343,6 +353,8 @@ unit_tests += tests/unit/clusterd/core/state/test_write_behind
 tests_unit_clusterd_core_state_test_write_behind_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/test_digest_vote
 tests_unit_clusterd_core_test_digest_vote_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/balance/test_arbiter
+tests_unit_clusterd_core_balance_test_arbiter_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/balance/test_balance
 tests_unit_clusterd_core_balance_test_balance_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/cluster/test_stop

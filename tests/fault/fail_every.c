@@ -576,6 +576,9 @@ static void tell_story(void)
 	world_start_node(test.world, 2);
 	pass(30000);
 	cancel_and_lose_job();
+	ask("{'balance_pause': {'for_s': 60, 'reason': 'a closing'}}");
+	ask("{'node_resume': {'name': 'n2'}}");
+	ask("{'balance_step': {'what': 'has-share', 'node': 2}}");
 }
 
 /* Kinds of commands that the story must have; two are written before there is a core. */

@@ -196,7 +196,7 @@ static const char *const bodies[] = {
 	"node_dead", "cluster_disarm", "cluster_arm", "incident_answer",
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse", "soak_step",
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
-	"maintain_ask", "maintain_step", "job_state", "job_cancel",
+	"maintain_ask", "maintain_step", "job_state", "job_cancel", "balance_pause",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */

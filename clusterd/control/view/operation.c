@@ -2,6 +2,7 @@
 /* The operator's view of an operation, and of a migration's progress. */
 #include "clusterd/control/view/view.h"
 
+#include "clusterd/core/balance/relief.h"
 #include "clusterd/core/job/job.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/migration_queue.h"
@@ -161,6 +162,28 @@ static const struct view_field job_fields[] = {
 };
 static const struct view_table job_table = { "Job", &wire__job__descriptor, job_fields };
 
+static json_t *view_relief_text(const struct view *view)
+{
+	char text[ARBITER_WHY_SIZE];
+
+	relief_say(view->source->state, view->whole->record, text, sizeof(text));
+	return view_text(text);
+}
+
+static const struct view_field relief_fields[] = {
+	{ "measure", WORD,
+	  "the figure that is to fall: a count for `broken` and `unprotected`, else thousandths" },
+	{ "vm", NUMBER, "the id of the VM whose wait is measured; 0: none" },
+	{ "before", NUMBER, "its value before the migration" },
+	{ "expected", NUMBER, "the value that was expected" },
+	{ "state", WORD, "whether it has been measured since" },
+	{ "measured", NUMBER, "if so, its value afterwards" },
+	{ "text", TEXT, "all of this in words", view_relief_text },
+	{ 0 },
+};
+static const struct view_table relief_table = { "Relief", &wire__relief__descriptor,
+						relief_fields };
+
 static const struct view_field operation_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "kind", WORD, "the kind of operation" },
@@ -190,11 +213,14 @@ static const struct view_field operation_fields[] = {
 	  .of = &view_progress },
 	{ "job", OBJECT, "for a long command of clusterctl, its progress; else `null`",
 	  .of = &job_table },
+	{ "cause", WORD, "for a migration, why it happens" },
+	{ "relief", OBJECT, "for an optional migration, what it is to improve; else `null`",
+	  .of = &relief_table },
 	{ 0 },
 };
 static const struct view_field operation_internal[] = {
 	{ "incarnation", NUMBER, "the `incarnation` of the node that is being fenced" },
-	{ "clock_ms", NUMBER, "when the fencing started, by the cluster's clock" },
+	{ "clock_ms", NUMBER, "when the fencing or the migration started, by the cluster's clock" },
 	{ "index", NUMBER, "the log entry that started the fencing" },
 	{ "first", BOOLEAN, "this device test is repeated if it fails" },
 	{ 0 },

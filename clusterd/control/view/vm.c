@@ -540,7 +540,7 @@ static const struct view_field vm_fields[] = {
 	{ "quick_if_needed", BOOLEAN,
 	  "the VM is saved and restored if a live migration cannot meet these two limits" },
 	{ "drain", WORD, "how it leaves a node that is drained" },
-	{ "no_balance", BOOLEAN, "it is not moved off a busy node (`balance=no`)" },
+	{ "no_balance", BOOLEAN, "the balancer does not migrate it (`balance=no`)" },
 	{ "no_protect_network", BOOLEAN,
 	  "it is not moved off a node whose bridge has no uplink (`protect_network=no`)" },
 	{ "max_cpu_wait", NUMBER,

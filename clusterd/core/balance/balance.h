@@ -3,17 +3,22 @@
 #define CLUSTERD_CORE_BALANCE_BALANCE_H
 
 /*
- * Balance: which VMs should leave nodes that have been too busy for a while, by the settings
- * balance.* and the nodes' reports (load_reports.h). From records to the planner
- * (placement/offload.h), and back in words. A function of what it is given: all nodes come to the
- * same.
+ * The balancer plans all optional migrations, in their order of precedence and within what the
+ * arbiter permits (arbiter.h). pressure.h finds those that the load reports call for, and order.h
+ * those that the records do. It is a function of what it is given, so any node can show the plan.
  */
 
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/placement/load_reports.h"
 #include "clusterd/core/state/state.h"
 
 enum balance_mode { BALANCE_OFF, BALANCE_RECOMMEND, BALANCE_AUTOMATIC };
 enum balance_mode balance_mode(const struct state *state);
+/*
+ * Returns NULL, or why the cluster starts no optional migration itself. The mode that clusterctl
+ * create has chosen counts only where that is safe for Corosync; an administrator's always counts.
+ */
+const char *balance_why_not_automatic(const struct state *state);
 
 struct balance_view {
 	const struct state *state;
@@ -38,12 +43,25 @@ struct balance_finding {
 	char text[600];			/* a whole sentence with its subject */
 };
 
-enum { BALANCE_MOVES_MAX = 16 };
+static inline bool balance_is_for_pressure(Wire__VmMove__Cause cause)
+{
+	return cause >= MOVE_CAUSE(MEMORY) && cause <= MOVE_CAUSE(LOAD);
+}
 
-/* The best one first. Each can be carried out when those before it have been. */
+enum { BALANCE_MOVES_MAX = 16, BALANCE_FINDINGS_MAX = 32 };
+
+struct balance_decision {
+	char waits[ARBITER_WHY_SIZE];	/* why optional migrations wait; "": they do not */
+	/* The most important one is first. No two share a node, so all can begin at once. */
+	struct balance_move moves[BALANCE_MOVES_MAX];
+	struct balance_finding findings[BALANCE_FINDINGS_MAX];
+	size_t moves_n, findings_n;
+	uint64_t have_share;		/* nodes that wanted theirs (comeback.h) */
+};
+
+/* explains: there are findings while migrations wait, and about rules and shares, too. */
+void balance_decide(const struct balance_view *view, bool explains, struct balance_decision *ret);
+/* Returns only the moves of a decision. */
 size_t balance_moves(const struct balance_view *view, struct balance_move *ret, size_t max);
-
-/* For apply: the VM leaves its node for that. */
-void balance_note(Wire__Vm *vm, uint32_t from, uint64_t clock_ms);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/balance/comeback.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/proof.h"
@@ -187,6 +188,7 @@ void apply_node_report(struct apply *apply)
 	}
 	was_up = node->state == WIRE__NODE__STATE__UP;
 	same_kernel = strcmp(node->kernel_boot_id, report->kernel_boot_id) == 0;
+	apply_comeback_report(apply, node, same_kernel);
 	if (!same_kernel || !node->boot_id)
 		apply_vouched_speaks(apply, (uint32_t)node->id, same_kernel);
 	if (!same_kernel || !node->boot_id)
@@ -391,6 +393,7 @@ static bool set_placement(struct apply *apply, Wire__Node *node, const char *val
 		record_text(&node->leaving, "");
 		apply_quarantine_over(apply, node);
 		node->self_fences = 0;
+		apply_comeback_resume(apply, node);
 	}
 	node->until_boot = false;
 	return true;

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/balance/comeback.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
@@ -242,6 +243,7 @@ void apply_node_resume(struct apply *apply)
 	node->drained = node->until_boot = false;
 	apply_quarantine_over(apply, node);
 	node->self_fences = 0;
+	apply_comeback_resume(apply, node);
 	record_text(&node->leaving, "");
 	apply_drain_over(apply, node, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_DRAIN_RESUMED);
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id, MSG_VM_RESUMED,

@@ -7,7 +7,8 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterd/core/balance/balance.h"
+#include "clusterd/core/balance/apply_balance.h"
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
@@ -455,7 +456,7 @@ void apply_vm_move(struct apply *apply)
 
 	if (!vm)
 		return;
-	if (!apply_vm_may_want(apply, vm) ||
+	if (!apply_arbiter_allows(apply, vm, move) || !apply_vm_may_want(apply, vm) ||
 	    (move->with_disks && !may_take_disks(apply, vm, move)) ||
 	    !may_move(apply, vm, move->to, move->how, move->image) ||
 	    (move->plan && !may_plan(apply, vm))) {
@@ -463,9 +464,10 @@ void apply_vm_move(struct apply *apply)
 		return;
 	}
 	apply->id = vm->id;
-	if (!move->plan && move->balance)
-		balance_note(vm, vm->owner, apply->clock_ms);
-	if (!move->plan && !(move->drain && stays_away(apply, vm)))
+	/* The balancer does not take a VM out of the failback that an administrator counts on. */
+	if (arbiter_is_optional(move->cause))
+		vm->away_from = vm->away_from == move->to ? 0 : vm->away_from;
+	else if (!move->plan && !(move->drain && stays_away(apply, vm)))
 		vm->away_from = move->drain ? vm->owner : 0;
 	if (move->plan) {
 		migration_begin_plan(apply, vm, move->to);
@@ -478,6 +480,7 @@ void apply_vm_move(struct apply *apply)
 			move->how == WIRE__VM_MOVE__HOW__LIVE ? WIRE__OPERATION__KIND__LIVE
 							      : WIRE__OPERATION__KIND__QUICK,
 			move->to);
+	apply_arbiter_note(apply, vm, move);
 	queue_load(apply->state, &load);
 	/* The proposer has checked that the VM fits; for a drain that is checked at its turn. */
 	if (!move->drain && queue_is_free(apply->state, &load, vm->owner, move->to) &&
@@ -504,6 +507,7 @@ bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to)
 	char why[200];
 
 	move.to = to;
+	move.cause = MOVE_CAUSE(FAILBACK);
 	move.how = quick ? WIRE__VM_MOVE__HOW__QUICK : WIRE__VM_MOVE__HOW__LIVE;
 	image = quick ? stale_image_place(apply->state, vm, why, sizeof(why)) : NULL;
 	if (vm->queued || vm->unmanaged ||
@@ -514,6 +518,7 @@ bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to)
 	}
 	apply_vm_op_new(apply, vm,
 			quick ? WIRE__OPERATION__KIND__QUICK : WIRE__OPERATION__KIND__LIVE, to);
+	apply_arbiter_note(apply, vm, &move);
 	wait_for_turn(vm, &move);
 	apply->op = 0;
 	return true;

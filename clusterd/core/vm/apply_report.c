@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
@@ -466,7 +467,8 @@ static bool goes_on_by_file(struct apply *apply, Wire__Vm *vm, const Wire__VmRep
 
 	if (r->cause != WIRE__VM_REPORT__CAUSE__HOPELESS || !vm->quick_if_needed || vm->cancel ||
 	    vm->wanted != WIRE__VM__WANTED__RUNNING || !apply_op_running(apply, vm->op) ||
-	    !state_count(apply->state, WIRE__TABLE__TABLE_VOLUME) || carry_under_way(vm))
+	    !state_count(apply->state, WIRE__TABLE__TABLE_VOLUME) || carry_under_way(vm) ||
+	    arbiter_is_optional(arbiter_cause(apply->state, vm)))
 		return false;
 	queued.to = vm->to;
 	queued.how = WIRE__VM_MOVE__HOW__QUICK;
@@ -483,7 +485,8 @@ static bool goes_on_by_postcopy(struct apply *apply, Wire__Vm *vm, const Wire__V
 
 	if (!vm->postcopy_if_needed || vm->by_postcopy || vm->cancel || carry_under_way(vm) ||
 	    r->cause != WIRE__VM_REPORT__CAUSE__HOPELESS || !apply_op_running(apply, vm->op) ||
-	    vm->wanted != WIRE__VM__WANTED__RUNNING)
+	    vm->wanted != WIRE__VM__WANTED__RUNNING ||
+	    arbiter_is_optional(arbiter_cause(apply->state, vm)))
 		return false;
 	queued.to = vm->to;
 	queued.postcopy = true;

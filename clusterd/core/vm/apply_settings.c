@@ -140,6 +140,7 @@ static bool set_balance(struct apply *apply, Wire__Vm *vm, const char *value)
 	if (!yes_no(apply, "balance", value, &yes))
 		return false;
 	vm->no_balance = !yes;
+	vm->held_on = 0;
 	return true;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/vm/follow.h"
 
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/vm/affinity.h"
 #include "messages/vm.h"
 
@@ -14,8 +15,9 @@ const Wire__Vm *follow_leader(const struct state *state, const Wire__Operation *
 {
 	const Wire__Vm *vm;
 
+	/* The balancer moves a member only to unite a split group, and sends the others itself. */
 	if (!is_move(op) || op->outcome != WIRE__OPERATION__OUTCOME__DONE ||
-	    op->ended_ms + within_ms <= wall_ms)
+	    op->ended_ms + within_ms <= wall_ms || arbiter_is_optional(op->cause))
 		return NULL;
 	vm = state_vm(state, op->vm);
 	/* A drain moves each VM itself, in the way that is set for it. */

@@ -39,6 +39,7 @@ static void propose_follow(struct core *core, const Wire__Operation *op, const W
 		move.image = image;
 	}
 	move.name = vm->name;
+	move.cause = MOVE_CAUSE(PARTNER);
 	move.to = op->to;
 	command.who = who;
 	command.body_case = WIRE__COMMAND__BODY_VM_MOVE;

@@ -109,6 +109,7 @@ static void propose_escape(struct core *core, const Wire__Vm *vm, const Wire__No
 	Wire__VmMove move = WIRE__VM_MOVE__INIT;
 
 	move.name = vm->name;
+	move.cause = MOVE_CAUSE(UPLINK);
 	move.to = to;
 	move.how = WIRE__VM_MOVE__HOW__LIVE;
 	command.who = who;

@@ -65,6 +65,34 @@ uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to)
 	return limit && (!speed || limit < speed) ? limit : speed;
 }
 
+/* A limit protects only if it leaves a tenth of the interface, as far as its speed is known. */
+static bool is_limited(const struct state *state, uint32_t node)
+{
+	uint64_t bits_s = state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S) << 23;
+	uint64_t mbit = network_mbit(state, node);
+
+	return bits_s && (!mbit || bits_s <= mbit * 900 * 1000);
+}
+
+bool network_can_starve_corosync(const struct state *state)
+{
+	const char *network = state_setting(state, SET_MIGRATION_NETWORK);
+	bool is_shared = false, has_two_links = true;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		const char *link = node->n_ring_links ? node->ring_links[0] : node->address;
+
+		if (node->replaced)
+			continue;
+		/* Corosync uses a second link only once every node has one. */
+		has_two_links &= node->n_ring_links > 1;
+		is_shared |= !node->witness && !is_limited(state, (uint32_t)node->id) &&
+			     (!*network || text_in_network(link, network));
+	}
+	return is_shared && !has_two_links;
+}
+
 const char *network_blocked(const struct state *state, uint32_t from, uint32_t to, char *room,
 			    size_t size)
 {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "messages/vm.h"
@@ -91,16 +92,22 @@ static uint64_t vm_memory_mib(const Wire__Vm *vm)
 	return essence ? essence->memory_mib : 0;
 }
 
-/* Migrations that have waited for long go first, in the order in which they were asked for. */
+/*
+ * Migrations go by the precedence of their causes, and then the small ones first. Of one cause,
+ * those that have waited for long go first, in the order in which they were asked for.
+ */
 struct turn_of {
 	const Wire__Vm *vm;
 	bool late;
+	Wire__VmMove__Cause cause;
 };
 
 static int compare_queued_moves(const void *a, const void *b)
 {
 	const struct turn_of *x = a, *y = b;
 
+	if (x->cause != y->cause)
+		return x->cause < y->cause ? -1 : 1;
 	if (x->late != y->late)
 		return x->late ? -1 : 1;
 	if (!x->late && vm_memory_mib(x->vm) != vm_memory_mib(y->vm))
@@ -141,7 +148,8 @@ size_t queue_turns(const struct state *state, const Wire__Vm *const *vms, size_t
 	uint64_t follows;
 
 	for (size_t i = 0; i < n; i++)
-		order[i] = (struct turn_of){ vms[i], has_waited_long(state, vms[i], wall_ms) };
+		order[i] = (struct turn_of){ vms[i], has_waited_long(state, vms[i], wall_ms),
+					     arbiter_cause(state, vms[i]) };
 	if (n > 1)
 		qsort(order, n, sizeof(order[0]), compare_queued_moves);
 	if (n)

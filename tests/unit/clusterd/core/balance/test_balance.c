@@ -198,7 +198,7 @@ static void test_next_leader(void)
 	setting(world, "balance.mode", "automatic");
 	pass(world, 14, works, ARRAY_SIZE(works));
 	CU_ASSERT(world_has(world, "e", 2));
-	world_kill_daemon(world, 1);
+	world_stop_daemon(world, 1);
 	pass(world, 7, works, ARRAY_SIZE(works));
 	CU_ASSERT(world_has(world, "e", 3));
 	world_free(world);

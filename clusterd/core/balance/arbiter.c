@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/core/balance/arbiter.h"
+
+#include <stdio.h>
+
+#include "base/text.h"
+#include "clusterd/core/maintain/maintenance.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/trouble/guest_state.h"
+#include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
+#include "messages/arbiter.h"
+#include "placement/offload.h"
+
+#define UNREST(kind) WIRE__UNREST__KIND__##kind
+
+enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
+
+Wire__VmMove__Cause arbiter_cause(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Operation *op = vm->op ? state_operation(state, vm->op) : NULL;
+
+	return op ? op->cause : MOVE_CAUSE(UNSTATED);
+}
+
+const char *arbiter_format_left(char *room, uint64_t ms)
+{
+	uint64_t unit = ms > MINUTE_MS ? MINUTE_MS : 1000;
+
+	return text_format_ms(room, (ms + unit - 1) / unit * unit);
+}
+
+/* ---- the brake ---- */
+
+static bool is_being_patched(const struct state *state)
+{
+	const Wire__Maintenance *run = maintenance_of(state);
+
+	return !maintenance_is_over(run) && maintenance_count(run, TURN(PREPARING), TURN(DONE));
+}
+
+Wire__Unrest__Kind arbiter_unrest(const struct state *state)
+{
+	const Wire__Cluster *cluster = state_cluster(state);
+	bool drains = false;
+
+	if (cluster->halt)
+		return UNREST(STOP);
+	if (is_being_patched(state))
+		return UNREST(PATCHING);
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_INCIDENT); i++) {
+		const Wire__Incident *incident = state_at(state, WIRE__TABLE__TABLE_INCIDENT, i);
+
+		/* An empty node that was shut down on purpose may stay away for months. */
+		if (incident->end == WIRE__INCIDENT__END__OPEN &&
+		    (incident->n_vms || !incident->excused))
+			return UNREST(INCIDENT);
+	}
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		drains |= node->drain != NULL;
+	}
+	return drains ? UNREST(DRAIN) : cluster->disarm ? UNREST(DISARMED) : UNREST(NONE);
+}
+
+uint64_t arbiter_pause_left_ms(const struct state *state, uint64_t clock_ms)
+{
+	const Wire__Disarm *pause = state_cluster(state)->balance_pause;
+
+	return pause && pause->until_ms > clock_ms ? pause->until_ms - clock_ms : 0;
+}
+
+static const char *unrest_words(Wire__Unrest__Kind kind, bool lasts)
+{
+	switch (kind) {
+	case UNREST(INCIDENT):
+		return lasts ? MSG_ARBITER_IN_INCIDENT : MSG_ARBITER_AFTER_INCIDENT;
+	case UNREST(DRAIN):
+		return lasts ? MSG_ARBITER_IN_DRAIN : MSG_ARBITER_AFTER_DRAIN;
+	case UNREST(PATCHING):
+		return lasts ? MSG_ARBITER_IN_PATCHING : MSG_ARBITER_AFTER_PATCHING;
+	case UNREST(STOP):
+		return lasts ? MSG_ARBITER_IN_STOP : MSG_ARBITER_AFTER_STOP;
+	default:
+		return lasts ? MSG_ARBITER_IN_DISARM : MSG_ARBITER_AFTER_DISARM;
+	}
+}
+
+uint64_t arbiter_left_ms(const struct state *state, enum setting_id seconds, uint64_t since_ms,
+			 uint64_t clock_ms)
+{
+	uint64_t lasts_ms = state_setting_number(state, seconds) * 1000;
+	uint64_t passed_ms = clock_ms > since_ms ? clock_ms - since_ms : 0;
+
+	return passed_ms < lasts_ms ? lasts_ms - passed_ms : 0;
+}
+
+const char *arbiter_brake(const struct state *state, uint64_t clock_ms, char room[ARBITER_WHY_SIZE])
+{
+	const Wire__Cluster *cluster = state_cluster(state);
+	uint64_t left_ms = arbiter_pause_left_ms(state, clock_ms);
+	Wire__Unrest__Kind kind = arbiter_unrest(state);
+	char left[TEXT_QUANTITY_SIZE];
+
+	if (left_ms) {
+		snprintf(room, ARBITER_WHY_SIZE, MSG_ARBITER_IN_PAUSE,
+			 arbiter_format_left(left, left_ms));
+		return room;
+	}
+	if (kind)
+		return unrest_words(kind, true);
+	if (cluster->unrest)
+		left_ms = arbiter_left_ms(state, SET_BALANCE_QUIET_S, cluster->unrest->ended_ms,
+					  clock_ms + 1);
+	if (!left_ms)
+		return NULL;
+	snprintf(room, ARBITER_WHY_SIZE, MSG_ARBITER_QUIET,
+		 unrest_words(cluster->unrest->kind, false), arbiter_format_left(left, left_ms));
+	return room;
+}
+
+/* ---- the budget, and the nodes' links ---- */
+
+unsigned arbiter_budget(const struct state *state, uint64_t clock_ms, Wire__VmMove__Cause cause)
+{
+	unsigned all = (unsigned)state_setting_number(state, SET_BALANCE_MOVES_PER_HOUR), used = 0;
+	unsigned most = cause > MOVE_CAUSE(LOAD) ? all - all / 4 : all;
+
+	for (size_t i = state_count(state, WIRE__TABLE__TABLE_OPERATION); used < all / 2 && i--;) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		used += op->cause && op->cause != MOVE_CAUSE(ADMINISTRATOR) &&
+			!arbiter_is_optional(op->cause) && clock_ms < op->clock_ms + HOUR_MS;
+	}
+	/* A VM rests for at least an hour, and its record outlasts its operation. */
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		used += vm->relieved && clock_ms < vm->relieved->moved_ms + HOUR_MS;
+	}
+	return used < most ? most - used : 0;
+}
+
+uint64_t arbiter_busy_nodes(const struct state *state)
+{
+	struct queue_load load;
+	uint64_t nodes;
+
+	queue_load(state, &load);
+	nodes = load.to_leave | load.to_come | load.restarting;
+	for (uint32_t id = 1; id <= PLAN_NODES; id++)
+		if (load.out[id] || load.in[id])
+			nodes |= plan_bit(id);
+	return nodes;
+}
+
+const char *arbiter_gives_way(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
+			      char room[ARBITER_WHY_SIZE])
+{
+	const Wire__Node *source = state_node(state, vm->from);
+	struct queue_load load;
+
+	/* The drain of its source would only begin the same copy again. */
+	if (vm->phase != WIRE__VM__PHASE__COPYING || vm->cancel || !source || source->drain ||
+	    !arbiter_is_optional(arbiter_cause(state, vm)))
+		return NULL;
+	queue_load(state, &load);
+	if ((load.to_leave & plan_bit(vm->from)) || (load.to_come & plan_bit(vm->to)))
+		return MSG_ARBITER_OUTRANKED;
+	return arbiter_brake(state, clock_ms, room);
+}
+
+/* ---- one VM ---- */
+
+static struct offload_past past_of(const Wire__Vm *vm)
+{
+	return vm->relieved ? (struct offload_past){ vm->relieved->moved_ms, vm->relieved->times,
+						     vm->relieved->left }
+			    : (struct offload_past){ 0 };
+}
+
+uint64_t arbiter_nodes_left(const Wire__Vm *vm, uint64_t clock_ms)
+{
+	struct offload_past past = past_of(vm);
+
+	return offload_left(&past, clock_ms);
+}
+
+void arbiter_note_move(Wire__Vm *vm, uint64_t clock_ms)
+{
+	struct offload_past past = past_of(vm);
+	Wire__Relieved relieved = WIRE__RELIEVED__INIT;
+
+	offload_note(&past, vm->owner, clock_ms);
+	relieved.moved_ms = past.moved_ms;
+	relieved.times = past.times;
+	relieved.left = past.left;
+	record_message((ProtobufCMessage **)&vm->relieved, &relieved.base);
+}
+
+static const char *vm_is_unavailable(const Wire__Vm *vm)
+{
+	if (vm->no_balance)
+		return MSG_ARBITER_VM_NO_BALANCE;
+	if (vm->unmanaged || vm->no_ha)
+		return vm->unmanaged ? MSG_ARBITER_VM_UNMANAGED : MSG_ARBITER_VM_NO_HA;
+	if (vm->drain != WIRE__VM__DRAIN__LIVE)
+		return MSG_ARBITER_VM_NOT_LIVE;
+	if (vm->phase != WIRE__VM__PHASE__RUN || vm->n_maybe != 1 || vm->op || vm->parked ||
+	    vm->action != WIRE__VM__ACTION__NO_ACTION || snapshots_are_busy(vm) ||
+	    (vm->backup && vm->backup->job))
+		return MSG_ARBITER_VM_BUSY;
+	if (vm->wanted != WIRE__VM__WANTED__RUNNING || vm->seen == WIRE__VM__SEEN__SUSPENDED ||
+	    guest_state_is_own(vm) || vm->freeze ||
+	    (vm->trouble && vm->trouble->state == WIRE__TROUBLE__STATE__HUNG))
+		return MSG_ARBITER_VM_NOT_RUNNING;
+	return NULL;
+}
+
+const char *arbiter_vm_stays(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
+			     char *room)
+{
+	struct offload_past past = past_of(vm);
+	uint64_t rests_ms = offload_rests_ms(&past, clock_ms), held_ms = 0;
+	const char *why = vm_is_unavailable(vm);
+	char left[TEXT_QUANTITY_SIZE];
+
+	if (vm->held_on == vm->owner)
+		held_ms = arbiter_left_ms(state, SET_BALANCE_HOLD_S, vm->held_ms, clock_ms);
+	if (why || (!held_ms && !rests_ms))
+		return why;
+	if (!room)
+		return "";
+	if (held_ms > rests_ms)
+		snprintf(room, ARBITER_WHY_SIZE, MSG_ARBITER_VM_HELD,
+			 arbiter_format_left(left, held_ms), vm->name);
+	else
+		snprintf(room, ARBITER_WHY_SIZE, MSG_ARBITER_VM_RESTS,
+			 arbiter_format_left(left, rests_ms));
+	return room;
+}
