@@ -141,14 +141,18 @@ class Administrator:
             first.result()
 
     def told(self):
-        """The text of the events since the last call. One that is newer than the look also belongs to the next turn."""
-        texts = []
+        """The text of the events since the last call, and the VMs that the balancer has taken.
+
+        An event that is newer than the look also belongs to the next turn."""
+        texts, balanced = [], set()
         for site in self.world.sites:
             for event in self.world.events(site, self.last_events.get(site.prefix, 0)):
                 if event["time_ms"] < self.look.at_ms:
                     self.last_events[site.prefix] = event["id"]
                 texts.append(event["text"])
-        return "\n".join(texts)
+                if "balance: " in event["text"]:
+                    balanced.add(site.prefix + event["subject"].removeprefix("vm "))
+        return "\n".join(texts), sorted(balanced)
 
     def take(self, turn):
         """Returns the findings."""
@@ -180,7 +184,10 @@ class Administrator:
                 counts["ms"] += round((time.monotonic() - begun) * 1000 / len(turn.steps))
         self.look = after
         self.model = judge.learnt(self.model, turn.steps, before, after)
-        verdict = judge.Judge(self.world, self.model, turn.steps, before, after, self.told(), self.images)
+        told, balanced = self.told()
+        steps = turn.steps + [cluster_steps.Balancer(turn.steps[0].number, vm=name) for name in balanced]
+        self.counts["overlapping"]["balancer"] += len(balanced)
+        verdict = judge.Judge(self.world, self.model, steps, before, after, told, self.images)
         for key, vm in after.vms.items():
             # A guest that keeps its memory while it cannot answer is still in the same boot.
             if key in before.vms and vm["state"] not in ("running", "stopped", "failed") and (key, "boot") not in verdict.allowed:

@@ -164,6 +164,42 @@ class Consolidate(Balance):
     command = "consolidate"
 
 
+class BalancePause(ForCluster):
+    command, weight = "balance pause", 0.3
+
+    @classmethod
+    def options(cls, chance, look):
+        return ["--for", chance.choice(["20s", "2m"])]
+
+    def judge(self, world, model, before, after):
+        is_paused = bool(world.near.ask(do="balance")["pause"])
+        if not self.has("20s") and is_paused != bool(self.given):
+            self.wrong("effect", f"the balancer is {'paused' if is_paused else 'not paused'}")
+
+
+class BalanceResume(BalancePause):
+    command = "balance resume"
+
+    @classmethod
+    def options(cls, chance, look):
+        return []
+
+
+class Balancer(Step):
+    """Never drawn: it joins each turn in which the balancer has migrated its VM, as a step beside the others."""
+    changes = {"node"}
+
+    def __init__(self, number, **args):
+        super().__init__(number, **args)
+        self.command = f"the balancer migrates {self.vm}"
+
+    def judge_beside(self, other, before, after):
+        was, now = before.vm(self.vm), after.vm(self.vm)
+        if was and now and all(vm["no_balance"] or vm["drain"] != "live" or vm["state"] == "paused" for vm in (was, now)) \
+                and other.vm != self.vm:
+            self.wrong("changed", "it has taken a VM that it must leave alone")
+
+
 class Maintenance(ForCluster):
     """Each of these commands can let a node begin or end its turn."""
     cluster, others = {"drained"}, {"node"}

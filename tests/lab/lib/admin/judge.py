@@ -215,7 +215,7 @@ class Judge:
             elif any(isinstance(other, events.ServiceRestarts) for other in self.steps):
                 self.admits_its_effect(step)
         if len(self.steps) > 1:
-            for step, other in itertools.permutations(self.steps):
+            for step, other in itertools.permutations(self.steps, 2):
                 step.judge_beside(other, self.before, self.after)
             return
         step, = self.steps

@@ -40,6 +40,9 @@ WORK_S, IDLE_S = 150, 20
 # So many deaths in so short a time are the administrator's doing. A VM that cannot start is given up soon.
 SETTINGS = {"restart.tries_total": "3", "restart.settle_s": "10", "fence.budget": "64", "maintain.settle_s": "5",
             "replica.ask_s": "5"}
+# The balancer acts within seconds. The nodes share this machine, whose load must not keep VMs from all of them.
+BALANCING = {"balance.high_percent": "100", "balance.low_percent": "100", "balance.window_s": "5", "balance.moves_per_hour": "1000",
+             "balance.quiet_s": "3", "balance.probation_s": "5", "balance.mode": "automatic"}
 STOP_S = 30
 # Without this, libvirt asks each new QEMU for 398 features of its CPU one by one: see idle_guest.py.
 FEW_QUESTIONS = 'capability_filters = ["cpu-unavailable-features"]'
@@ -141,6 +144,8 @@ class World:
             for node in site.nodes:
                 site.prepare(node)
             settings = {**SETTINGS, "vm.stop_timeout_s": STOP_S * site.pace}
+            known = {setting["name"] for setting in site.ask(do="settings")}
+            settings.update((name, value) for name, value in BALANCING.items() if name in known)
             if self.shape in MACHINES:
                 # The tries must outlast a dead node's lease at the NFS server.
                 del settings["restart.tries_total"]
