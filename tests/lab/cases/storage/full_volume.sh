@@ -38,7 +38,10 @@ until_true "it stands still for want of room" is_stopped
 ticks_on $other
 until_true "an event names the disk and the volume" is_reported
 has "what vm list says" 'no space left for its disk vda' "$(ctl vm list)"
-silent $name
+# The node resumes the guest now and then to repeat the write, and each attempt may let a tick through.
+before=$(ticks $name)
+until_true "the other one ticks 30 times" ticked $other "$(ticks $other)" 30
+! ticked $name "$before" 10 || fail "it runs although its volume is full"
 
 note "with more room it goes on by itself, as if nothing had been"
 lab exec n1 mount -o remount,size=32m $small
