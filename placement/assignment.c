@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "placement/forecast.h"
 
 static const int64_t nothing[PLAN_RESOURCES];
 
@@ -232,17 +233,27 @@ static int64_t part_measured(const struct assignment *assignment, uint32_t n, co
  * placed in that minute would go to one node. A node that is full by its load comes after all that
  * are not. Load counts in steps, the first at an eighth of the node: otherwise its noise would
  * decide between equal nodes, and a plan would be void with the next report.
+ *
+ * The CPU load that counts is the one which the node exceeds with a chance of about 3 %: its mean
+ * and two deviations.
  */
-enum { FULL = 1 << 20, BURDEN_STEP = FULL / 128 };
+enum { FULL = 1 << 20, BURDEN_STEP = FULL / 128, DEVIATIONS = 2 };
 
 static int64_t node_fullness(const struct assignment *assignment, uint32_t node,
 			     const int64_t *takes)
 {
+	const int64_t *used = assignment->use.used[node - 1];
+	int64_t variance = used[PLAN_CPU_VARIANCE] + takes[PLAN_CPU_VARIANCE];
+	int64_t memory = part_of_memory(assignment, node, takes);
 	int64_t measured = part_measured(assignment, node, takes);
 
-	return part_of_memory(assignment, node, takes) +
-	       (measured < FULL ? measured * measured / FULL / 2 / BURDEN_STEP * BURDEN_STEP
-				: 2 * (int64_t)FULL);
+	if (measured >= FULL)
+		return memory + 2 * (int64_t)FULL;
+	if (variance)
+		measured += assignment_part(&assignment->node[node - 1], PLAN_CPU,
+					    DEVIATIONS * forecast_deviation(variance));
+	measured = measured * measured / FULL / 2 / BURDEN_STEP * BURDEN_STEP;
+	return memory + (measured < FULL ? measured : FULL);
 }
 
 /* Emptier ones first, of equals the lower number. */

@@ -26,6 +26,7 @@ enum plan_resource {
 	PLAN_HARD,
 	PLAN_CPU = PLAN_HARD,		/* thousandths of a processor */
 	PLAN_NET,			/* thousandths of a Mbit/s */
+	PLAN_CPU_VARIANCE,		/* of PLAN_CPU (forecast.h); no node has a limit */
 	PLAN_RESOURCES
 };
 

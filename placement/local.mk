@@ -18,6 +18,8 @@ noinst_LIBRARIES += %D%/libplacement.a
 	%D%/explain.h \
 	%D%/failover_check.c \
 	%D%/failover_check.h \
+	%D%/forecast.c \
+	%D%/forecast.h \
 	%D%/load.c \
 	%D%/load.h \
 	%D%/movable.h \

@@ -1,238 +1,339 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/offload.h"
 
-#include "placement/node_vms.h"
+#include <stdlib.h>
 
-/* ---- what a move is worth, and what it costs ---- */
+#include "base/cleanup.h"
+#include "base/mem.h"
 
-/*
- * Both in thousandths of a processor times milliseconds. An overload is assumed to last for another
- * hour. A migration keeps a processor busy on either side, and slows the VM down by a tenth; each
- * moment of its pause counts as a hundred.
- */
-enum { LASTS_MS = 3600 * 1000, WORK = 2000, SLOWER = 10, STILL = 100, PAYS = 2 };
-/* Longer waits count as this, in thousandths of the time: at most four times the load. */
-enum { WAIT_MOST = 750 };
-
-static int64_t cost_of(const struct offload_vm *vm, int64_t does)
+static int64_t smaller_of(int64_t a, int64_t b)
 {
-	int64_t still_ms = vm->pause_ms < vm->move_ms ? vm->pause_ms : vm->move_ms;
-
-	return vm->move_ms * (WORK + does / SLOWER) + still_ms * (1000 + does) * STILL;
+	return a < b ? a : b;
 }
 
-/* The load that it would have if it never had to wait. */
-static int64_t load_unhindered(const struct offload_vm *vm, int64_t does)
+static int64_t larger_of(int64_t a, int64_t b)
 {
-	uint32_t wait = vm->wait < WAIT_MOST ? vm->wait : WAIT_MOST;
-
-	return does * 1000 / (1000 - wait);
+	return a > b ? a : b;
 }
 
 /* ---- how busy nodes are ---- */
 
-struct context {
-	struct assignment *assignment;
-	const struct offload *offload;
-	struct node_vms node_vms;		/* as it was before */
-	unsigned high, low;
-	int64_t leaving[PLAN_NODES];	/* of n-1: what it will be rid of … */
-	int64_t peaks[PLAN_NODES];	/* … and what those that come can do beyond their average */
-	uint64_t left;			/* nodes that a VM is leaving */
+static struct offload_load load_with(struct offload_load sum, const struct offload_vm *vm, int sign)
+{
+	sum.forecast.mean += sign * vm->load.forecast.mean;
+	sum.forecast.variance += sign * vm->load.forecast.variance;
+	sum.now += sign * vm->load.now;
+	sum.booting += sign * vm->load.booting;
+	sum.wanted += sign * vm->load.wanted;
+	return sum;
+}
+
+static void count_on_node(struct offload *offload, const struct offload_vm *vm, int sign)
+{
+	if (vm->node)
+		offload->nodes[vm->node - 1].load =
+			load_with(offload->nodes[vm->node - 1].load, vm, sign);
+}
+
+void offload_begin(struct offload *offload)
+{
+	node_vms_find(offload->assignment, &offload->node_vms);
+	for (size_t v = 0; v < offload->assignment->of->vms_n; v++)
+		count_on_node(offload, &offload->vms[v], +1);
+}
+
+void offload_done(struct offload *offload)
+{
+	node_vms_free(&offload->node_vms);
+}
+
+void offload_moved(struct offload *offload, uint32_t vm, uint32_t to)
+{
+	struct offload_vm *moved = &offload->vms[vm];
+
+	count_on_node(offload, moved, -1);
+	moved->node = to;
+	moved->stays = true;
+	count_on_node(offload, moved, +1);
+	offload->nodes[to - 1].free_mib -= moved->resident_mib;
+	assignment_set(offload->assignment, vm, plan_bit(to));
+}
+
+static int64_t cpu_part(const struct offload_node *node, int64_t thousandths)
+{
+	return larger_of(node->cpu * thousandths / 1000, 1);
+}
+
+int64_t offload_chance(const struct offload *offload, uint32_t node, uint32_t without)
+{
+	const struct offload_node *of = &offload->nodes[node - 1];
+	struct offload_load load = without == OFFLOAD_NO_VM
+					   ? of->load
+					   : load_with(of->load, &offload->vms[without], -1);
+
+	return forecast_chance(load.forecast, cpu_part(of, offload->high));
+}
+
+/* The chance of overload. It keeps rising with the excess, so that the worst nodes get help. */
+static int64_t risk_of(const struct offload *offload, const struct offload_node *node,
+		       struct forecast load)
+{
+	enum { EXCESS_WEIGHT = 3 };
+	int64_t limit = cpu_part(node, offload->high);
+
+	return forecast_chance(load, limit) +
+	       larger_of(load.mean - limit, 0) * EXCESS_WEIGHT * FORECAST_CERTAIN / limit;
+}
+
+uint64_t offload_calm(const struct offload *offload, uint32_t vm, uint64_t among)
+{
+	const struct offload_vm *guest = &offload->vms[vm];
+	uint64_t calm = 0;
+
+	for (among &= ~offload->pressed; among; among &= among - 1) {
+		const struct offload_node *node = &offload->nodes[plan_lowest(among) - 1];
+		int64_t mean = node->load.forecast.mean + guest->load.forecast.mean;
+
+		if (node->cpu && mean * 1000 <= node->cpu * offload->low &&
+		    (node->load.now + guest->load.now) * 1000 <= node->cpu * offload->high &&
+		    node->free_mib >= guest->resident_mib)
+			calm |= among & -among;
+	}
+	return calm;
+}
+
+/*
+ * The load with which a VM competes, if the others on the node want so much. Its wait is taken to
+ * be in proportion to that. On a node that is half idle, a vCPU finds a free CPU.
+ */
+static int64_t crowd_of(const struct offload *offload, const struct offload_node *node,
+			const struct offload_vm *vm, int64_t others)
+{
+	int64_t harmless = cpu_part(node, smaller_of(offload->low, 500));
+
+	return larger_of(smaller_of(others, others + vm->load.wanted - harmless), 0);
+}
+
+bool offload_is_crowded(const struct offload *offload, uint32_t vm)
+{
+	enum { NOISE = 100 };
+	const struct offload_vm *guest = &offload->vms[vm];
+	const struct offload_node *node = &offload->nodes[guest->node - 1];
+	int64_t others = node->load.wanted - guest->load.wanted;
+
+	return crowd_of(offload, node, guest, others) > 0 &&
+	       others >= larger_of((guest->load.wanted - guest->load.now) / 4, NOISE);
+}
+
+/* ---- what a move is worth, and what it costs: both in the unit of a chance ---- */
+
+/*
+ * A need is assumed to last for another hour. A migration keeps a processor busy on either side,
+ * and slows the VM down by a tenth; each moment of its pause counts as a hundred.
+ */
+enum { LASTS_MS = 3600 * 1000, WORK = 2000, SLOWER = 10, STILL = 100 };
+/* A smaller gain is within the error of the forecast. */
+enum { RISK_WORTH = FORECAST_CERTAIN / 1000 * 40 };
+
+/* The part of its node's CPU time in that hour which the move takes. */
+static int64_t cost_of(const struct offload_node *from, const struct offload_vm *vm)
+{
+	int64_t does = vm->load.now, still_ms = smaller_of(vm->pause_ms, vm->move_ms);
+	int64_t work = vm->move_ms * (WORK + does / SLOWER) + still_ms * (1000 + does) * STILL;
+
+	return work / from->cpu * FORECAST_CERTAIN / LASTS_MS;
+}
+
+struct search {
+	struct offload *offload;
+	const struct offload_need *need;
+	const struct offload_node *from;
+	int64_t risks[PLAN_NODES];
 };
 
-/* With all that are on it, and whatever else it does. */
-static int64_t done_by(const struct context *context, uint32_t node)
+static bool is_about_waits(const struct offload_need *need)
 {
-	return context->assignment->use.used[node - 1][PLAN_CPU];
+	return need->kind == OFFLOAD_MEMORY || need->kind == OFFLOAD_WAIT;
 }
 
-static int64_t load_of(const struct context *context, uint32_t node)
+/* What remains of the need's wait when the VM has left. */
+static int64_t wait_without(const struct search *search, uint32_t vm)
 {
-	return done_by(context, node) - context->leaving[node - 1];
-}
+	/* The least that a node is taken to lack, whatever it reports as free. */
+	enum { LACKS_MIB = 128 };
+	const struct offload_vm *vms = search->offload->vms;
+	const struct offload_need *need = search->need;
+	const struct offload_node *from = search->from;
+	int64_t before, after, others;
 
-/* How much is above so many thousandths of what it has. */
-static int64_t load_above(const struct context *context, uint32_t node, unsigned part)
-{
-	return load_of(context, node) -
-	       context->assignment->node[node - 1].has[PLAN_CPU] * part / 1000;
-}
-
-/* How much more it can take, whatever those do that are on their way. */
-static int64_t node_spare(const struct context *context, uint32_t node)
-{
-	return context->assignment->node[node - 1].has[PLAN_CPU] * context->low / 1000 -
-	       done_by(context, node) - context->peaks[node - 1];
-}
-
-static void peaks_add_vm(struct context *context, uint32_t vm, uint64_t nodes)
-{
-	int64_t more = load_unhindered(&context->offload->vms[vm], context->offload->vms[vm].peak) -
-		       context->assignment->of->vms[vm].takes[PLAN_CPU];
-
-	for (; nodes && more > 0; nodes &= nodes - 1)
-		context->peaks[plan_lowest(nodes) - 1] += more;
-}
-
-static void context_init(struct assignment *assignment, const struct offload *offload,
-			 struct context *ret)
-{
-	*ret = (struct context){ .assignment = assignment, .offload = offload };
-	ret->high = offload->high ? offload->high : OFFLOAD_HIGH;
-	ret->low = offload->low ? offload->low : OFFLOAD_LOW;
-	node_vms_find(assignment, &ret->node_vms);
-	for (uint32_t v = 0; v < assignment->of->vms_n; v++) {
-		uint64_t leaves = plan_bit(offload->vms[v].leaves) & assignment->on[v];
-
-		if (!(assignment->on[v] & (assignment->on[v] - 1)))
-			continue;
-		if (leaves)
-			ret->leaving[plan_lowest(leaves) - 1] +=
-				assignment->of->vms[v].takes[PLAN_CPU];
-		ret->left |= leaves;
-		peaks_add_vm(ret, v, assignment->on[v] & ~leaves);
+	if (vm == need->vm || !is_about_waits(need))
+		return 0;
+	if (need->kind == OFFLOAD_MEMORY) {
+		before = larger_of(from->reserve_mib - from->free_mib, LACKS_MIB);
+		after = larger_of(before - vms[vm].resident_mib, 0);
+	} else {
+		others = from->load.wanted - vms[need->vm].load.wanted;
+		before = crowd_of(search->offload, from, &vms[need->vm], others);
+		after = crowd_of(search->offload, from, &vms[need->vm],
+				 others - vms[vm].load.wanted);
 	}
+	return before ? need->wait * after / before : need->wait;
 }
 
-/* ---- one move after the other ---- */
+/* All moves that end the wait are worth the same, so the cheapest of them wins. */
+static int64_t worth_for_wait(const struct search *search, uint32_t vm)
+{
+	const struct offload_need *need = search->need;
+	int64_t after = wait_without(search, vm);
 
-struct rescue {
-	uint32_t vm, to;		/* to: 0 = there is none */
+	if (after <= need->limit)
+		return INT64_C(8) * FORECAST_CERTAIN;
+	if (need->wait - after < need->wait / 20)
+		return 0;
+	return (need->wait - after) * 4 * FORECAST_CERTAIN / need->wait;
+}
+
+/* Under severe overload, the present load counts most, and a quick move beats a slow one. */
+static int64_t worth_at_once(const struct search *search, const struct offload_vm *vm)
+{
+	enum { WEIGHT = 8, HALVED_MS = 60000 };
+	const struct offload_node *from = search->from;
+	int64_t excess =
+		from->load.now - from->load.booting - cpu_part(from, search->offload->high);
+
+	/* Many such moves would use up the hourly budget, and the node would still be saturated. */
+	if (vm->load.now * 50 < smaller_of(excess, from->cpu / 5))
+		return 0;
+	return smaller_of(vm->load.now, excess) * WEIGHT * FORECAST_CERTAIN / from->cpu *
+	       HALVED_MS / (HALVED_MS + smaller_of(vm->move_ms, 3 * (int64_t)HALVED_MS));
+}
+
+/* What the VM's departure brings, less its cost. */
+static int64_t worth_of(const struct search *search, uint32_t v)
+{
+	const struct offload_vm *vm = &search->offload->vms[v];
+	const struct offload_node *from = search->from;
+	enum offload_kind kind = search->need->kind;
 	int64_t gain;
-	enum plan_reason reason;
+
+	if (vm->stays || vm->move_ms >= LASTS_MS)
+		return 0;
+	if (is_about_waits(search->need))
+		return worth_for_wait(search, v) - cost_of(from, vm);
+	gain = search->risks[search->need->node - 1] -
+	       risk_of(search->offload, from, load_with(from->load, vm, -1).forecast);
+	if (kind == OFFLOAD_SEVERE)
+		gain += worth_at_once(search, vm);
+	/* On a large node, no single VM may bring much. That must not keep it overloaded. */
+	return gain - gain / 1000 * (vm->move_ms / (LASTS_MS / 1000)) - cost_of(from, vm) -
+	       (kind == OFFLOAD_RISK ? RISK_WORTH : RISK_WORTH / 8);
+}
+
+/* ---- the best move ---- */
+
+struct candidate {
+	uint32_t vm, to;
+	uint64_t open;			/* the nodes that could take it */
+	int64_t worth, gain;		/* before and after the harm to the destination */
+	enum { UNRATED, RATED, PERMITTED } step;	/* each can only lower the gain */
 };
 
-/* The node that will have the most to spare then, in parts of what it has. */
-static uint32_t calmest_node(struct context *context, uint32_t vm, uint64_t among)
+static uint64_t nodes_with_room(const struct search *search, uint32_t vm)
 {
-	struct assignment *assignment = context->assignment;
-	const struct plan_vm *of = &assignment->of->vms[vm];
-	const struct offload_vm *with = &context->offload->vms[vm];
-	int64_t peak = load_unhindered(with, with->peak), most = -1;
-	uint64_t on = assignment->on[vm], open = 0;
-	uint32_t best = 0;
+	struct offload *offload = search->offload;
+	const int64_t *takes = offload->assignment->of->vms[vm].takes;
+	uint64_t open = offload_calm(offload, vm, ~plan_bit(search->need->node));
 
-	among &= of->moves & ~on & ~with->left & assignment->nodes;
-	for (; among; among &= among - 1)
-		if (node_spare(context, plan_lowest(among)) >= peak)
-			open |= among & -among;
-	open = assignment_fitting(assignment, of->takes, assignment_ruled(assignment, vm, open));
-	open = assignment_liked(assignment, vm, open | on) & ~on;
-	for (; open; open &= open - 1) {
-		uint32_t node = plan_lowest(open);
-		int64_t part = assignment_part(&assignment->node[node - 1], PLAN_CPU,
-					       node_spare(context, node) - peak);
+	for (uint64_t left = is_about_waits(search->need) ? open : 0; left; left &= left - 1) {
+		const struct offload_node *node = &offload->nodes[plan_lowest(left) - 1];
 
-		if (part > most) {
-			most = part;
-			best = node;
+		/* What it was denied here, be it swapped memory or CPU time, it will take there. */
+		if (search->need->kind == OFFLOAD_MEMORY
+			    ? node->free_mib - takes[PLAN_MEMORY] < node->reserve_mib
+			    : node->load.now + offload->vms[vm].load.wanted >
+				      cpu_part(node, offload->low))
+			open &= ~(left & -left);
+	}
+	return assignment_fitting(offload->assignment, takes, open);
+}
+
+/* Chooses the node whose risk rises least, and of equal ones the idlest. */
+static void choose_destination(const struct search *search, struct candidate *candidate)
+{
+	const struct offload_vm *vm = &search->offload->vms[candidate->vm];
+	int64_t least = INT64_MAX;
+
+	candidate->gain = 0;
+	for (uint64_t open = candidate->open; open; open &= open - 1) {
+		uint32_t to = plan_lowest(open);
+		const struct offload_node *node = &search->offload->nodes[to - 1];
+		struct offload_load then = load_with(node->load, vm, +1);
+		int64_t harm = risk_of(search->offload, node, then.forecast) -
+			       search->risks[to - 1] + then.now * 1000 / node->cpu;
+
+		if (harm >= least)
+			continue;
+		least = harm;
+		candidate->to = to;
+		candidate->gain = candidate->worth - (is_about_waits(search->need) ? 0 : harm);
+	}
+}
+
+static uint64_t nodes_permitted(const struct assignment *assignment, const struct movable *movable,
+				uint32_t vm, uint64_t open)
+{
+	uint64_t on = assignment->on[vm];
+
+	open = assignment_ruled(assignment, vm, open);
+	if (open)
+		open &= movable_nodes(movable, vm);
+	return assignment_liked(assignment, vm, open | on) & ~on;
+}
+
+static struct candidate *most_promising(struct candidate *candidates, size_t n)
+{
+	struct candidate *best = NULL;
+
+	for (size_t i = 0; i < n; i++)
+		if (candidates[i].gain > (best ? best->gain : 0))
+			best = &candidates[i];
+	return best;
+}
+
+enum offload_outcome offload_find(struct offload *offload, const struct offload_need *need,
+				  const struct movable *movable, struct offload_move *ret)
+{
+	struct search search = { offload, need, &offload->nodes[need->node - 1], { 0 } };
+	size_t first = offload->node_vms.first[need->node - 1];
+	size_t n = offload->node_vms.first[need->node] - first;
+	_cleanup_(freep) struct candidate *candidates = mem_new_array(struct candidate, n);
+	enum offload_outcome outcome = OFFLOAD_NO_USE;
+	struct candidate *best;
+
+	for (size_t i = 0; i < PLAN_NODES; i++)
+		if (offload->nodes[i].cpu)
+			search.risks[i] = risk_of(offload, &offload->nodes[i],
+						  offload->nodes[i].load.forecast);
+	for (size_t i = 0; i < n; i++) {
+		candidates[i].vm = offload->node_vms.vms[first + i];
+		candidates[i].gain = candidates[i].worth = worth_of(&search, candidates[i].vm);
+	}
+	while ((best = most_promising(candidates, n)) && best->step != PERMITTED) {
+		if (best->step++ == UNRATED) {
+			best->open = nodes_with_room(&search, best->vm);
+			outcome = outcome == OFFLOAD_NO_USE ? OFFLOAD_NO_ROOM : outcome;
+		} else {
+			best->open =
+				nodes_permitted(offload->assignment, movable, best->vm, best->open);
+			outcome = OFFLOAD_NOT_MOVABLE;
 		}
+		choose_destination(&search, best);
 	}
-	return best;
-}
-
-/* How much less is done too much, or waited for, when the VM has left its node. */
-static int64_t offload_of(const struct context *context, uint32_t vm, uint32_t from,
-			  enum plan_reason *ret_reason)
-{
-	const struct offload_vm *with = &context->offload->vms[vm];
-	int64_t does = context->assignment->of->vms[vm].takes[PLAN_CPU], relieved = 0, more = 0;
-
-	if ((context->offload->hot & plan_bit(from)) &&
-	    load_above(context, from, context->high) > 0) {
-		relieved = load_above(context, from, context->low);
-		relieved = relieved < does ? relieved : does;
-	}
-	/* The others wait less then, too: that is seen before the next one goes. */
-	if (with->waits && !(context->left & plan_bit(from)))
-		more = load_unhindered(with, does) - does;
-	*ret_reason = more > relieved ? PLAN_WAITS : PLAN_RELIEVES;
-	return relieved + more;
-}
-
-static void try_vm(struct context *context, uint32_t vm, uint32_t from, uint64_t to,
-		   struct rescue *best)
-{
-	const struct offload_vm *with = &context->offload->vms[vm];
-	enum plan_reason reason;
-	int64_t benefit, cost;
-	uint32_t node;
-
-	if (!with->may || with->move_ms >= LASTS_MS ||
-	    context->assignment->on[vm] != plan_bit(from))
-		return;
-	benefit = offload_of(context, vm, from, &reason) * (LASTS_MS - with->move_ms);
-	cost = cost_of(with, context->assignment->of->vms[vm].takes[PLAN_CPU]);
-	if (benefit < PAYS * cost || benefit - cost <= best->gain)
-		return;
-	node = calmest_node(context, vm, to);
-	if (node)
-		*best = (struct rescue){ vm, node, benefit - cost, reason };
-}
-
-static struct rescue best_rescue(struct context *context)
-{
-	uint64_t calm = ~(context->offload->hot | context->offload->pressed);
-	struct rescue best = { 0 };
-
-	for (uint32_t node = 1; node <= PLAN_NODES; node++)
-		for (size_t t = context->node_vms.first[node - 1];
-		     t < context->node_vms.first[node]; t++)
-			try_vm(context, context->node_vms.vms[t], node, calm, &best);
-	return best;
-}
-
-static uint32_t load_thousandths(const struct context *context, uint32_t node)
-{
-	int64_t has = context->assignment->node[node - 1].has[PLAN_CPU];
-
-	return has > 0 ? (uint32_t)(load_of(context, node) * 1000 / has) : 0;
-}
-
-static void offload_write_plan(struct context *context, const struct rescue *rescue,
-			       struct plan *plan)
-{
-	uint32_t from = plan_lowest(context->assignment->on[rescue->vm]);
-	struct plan_step step = { .vm = rescue->vm, .from = from, .to = rescue->to,
-				  .kind = PLAN_MOVE, .reason = rescue->reason };
-
-	step.load_before = load_thousandths(context, from);
-	assignment_set(context->assignment, rescue->vm, plan_bit(rescue->to));
-	step.load_after = load_thousandths(context, from);
-	peaks_add_vm(context, rescue->vm, plan_bit(rescue->to));
-	context->left |= plan_bit(from);
-	plan_add_step(plan, &step);
-}
-
-void offload_plan(struct assignment *assignment, const struct offload *offload, struct plan *plan)
-{
-	uint64_t before = assignment->evaluations;
-	struct context context;
-
-	context_init(assignment, offload, &context);
-	for (unsigned i = 0; i < offload->moves; i++) {
-		struct rescue best = best_rescue(&context);
-
-		if (!best.to)
-			break;
-		offload_write_plan(&context, &best, plan);
-	}
-	node_vms_free(&context.node_vms);
-	plan->evaluations += assignment->evaluations - before;
-}
-
-/* ---- for how long is a while ---- */
-
-bool offload_is_hot(const struct load *load, int64_t has, unsigned high)
-{
-	return has > 0 && (int64_t)load_least(load, LOAD_WINDOWS).cpu * 1000 >
-				  has * (high ? high : OFFLOAD_HIGH);
-}
-
-bool offload_waits(const struct load *load, unsigned wait)
-{
-	return load_least(load, LOAD_WINDOWS).wait > (wait ? wait : OFFLOAD_WAIT);
+	if (!best)
+		return outcome;
+	*ret = (struct offload_move){ best->vm, best->to,
+				      (uint32_t)wait_without(&search, best->vm) };
+	return OFFLOAD_FOUND;
 }
 
 /* ---- what came before ---- */

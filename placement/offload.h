@@ -3,52 +3,97 @@
 #define PLACEMENT_OFFLOAD_H
 
 /*
- * Moves VMs off nodes that have been too busy for a while, or on which they have to wait for
- * processors. A move must bring twice what it costs. It leads to a node that stays below `low` even
- * if the VM does the most that it has done lately.
+ * Offload finds the move that best meets a need: of a node that is overloaded or likely to be, or
+ * of a node or a VM that waits for CPU or memory. The move leads to a node whose expected load
+ * stays below `low`, and which really has the memory. A VM that must be together with others stays.
  *
- * In the assignment, takes[PLAN_CPU] of a VM is its recent average load, and has[PLAN_CPU] of a
- * node all of its processors. A VM that is being moved counts on both nodes. One that must be
- * together with others stays with them.
+ * The assignment answers for reserved capacity and for rules. CPU loads are thousandths of a
+ * processor; waits, `high` and `low` are thousandths of the time.
  */
 
 #include "placement/assignment.h"
-#include "placement/load.h"
-#include "placement/plan.h"
+#include "placement/forecast.h"
+#include "placement/movable.h"
+#include "placement/node_vms.h"
 
-/* Thousandths of a node's processors that are busy; thousandths of the time that is waited. */
-enum { OFFLOAD_HIGH = 800, OFFLOAD_LOW = 700, OFFLOAD_WAIT = 100 };
+enum { OFFLOAD_HIGH = 800, OFFLOAD_LOW = 700 };
 
-/* The facts about a VM that the board does not have. */
+/* The CPU load of a VM, or the sum on a node. */
+struct offload_load {
+	struct forecast forecast;
+	int64_t now;			/* by the last report */
+	int64_t booting;		/* the part of that which will soon pass */
+	int64_t wanted;			/* by the last report, if nobody had to wait */
+};
+
 struct offload_vm {
-	int64_t peak;			/* thousandths of a processor: the most it did lately */
-	uint32_t wait;			/* thousandths of the time that it waits for processors … */
-	bool waits;			/* … and that has been too much for a while */
-	bool may;			/* it may be moved now: is permitted to, not busy, rested */
-	uint32_t leaves;		/* the node from which it is being moved; 0: it is not */
+	uint32_t node;			/* on which its load counts; 0: on none */
+	bool stays;			/* it is unmeasured, boots, or is on its way already */
+	struct offload_load load;
+	int64_t resident_mib;
 	uint32_t move_ms, pause_ms;	/* what a move takes; for how long the guest stands still */
-	uint64_t left;			/* nodes that it does not go back to: offload_left() */
+};
+
+struct offload_node {
+	int64_t cpu;			/* all of its processors; 0: its load is not known */
+	struct offload_load load;	/* its own; offload_begin() adds that of its VMs */
+	int64_t free_mib;		/* as measured */
+	int64_t reserve_mib;		/* with less free memory than this, it is short */
 };
 
 struct offload {
-	const struct offload_vm *vms;	/* by position, as in the cluster */
-	uint64_t hot;			/* nodes that have been above `high` for a while */
+	struct assignment *assignment;
+	struct offload_vm *vms;		/* by position, as in the cluster */
+	struct offload_node nodes[PLAN_NODES];	/* n-1 is node n */
 	uint64_t pressed;		/* nodes on which VMs wait now: they take none */
-	unsigned high, low;		/* thousandths; 0: the usual */
-	unsigned moves;			/* no more than so many; 0: none */
+	unsigned high, low;
+	struct node_vms node_vms;	/* set by offload_begin() */
 };
 
-/*
- * Adds moves to the plan, the best one first; the board has what comes of them. Only nodes in
- * board->nodes take VMs: leave out those whose load is not known. Reasons are PLAN_RELIEVES and
- * PLAN_WAITS.
- */
-void offload_plan(struct assignment *assignment, const struct offload *offload, struct plan *plan);
+/* The most urgent kind comes first. */
+enum offload_kind {
+	OFFLOAD_MEMORY,			/* a node or a VM waits for memory */
+	OFFLOAD_WAIT,			/* a VM waits for a CPU */
+	OFFLOAD_SEVERE,			/* a node is saturated now */
+	OFFLOAD_HOT,			/* a node has been above `high` for a while */
+	OFFLOAD_RISK,			/* a node may exceed `high` */
+};
 
-/* Has a node with so many thousandths of processors been above `high` for a while? */
-bool offload_is_hot(const struct load *load, int64_t has, unsigned high);
-/* Has a VM waited for too long, for a while? wait: thousandths; 0: the usual. */
-bool offload_waits(const struct load *load, unsigned wait);
+#define OFFLOAD_NO_VM UINT32_MAX
+
+struct offload_need {
+	enum offload_kind kind;
+	uint32_t node;
+	uint32_t vm;			/* the one that waits, or OFFLOAD_NO_VM */
+	uint32_t wait, limit;		/* of OFFLOAD_MEMORY and OFFLOAD_WAIT */
+};
+
+struct offload_move {
+	uint32_t vm, to;
+	uint32_t wait;			/* what is expected to remain of the need's */
+};
+
+enum offload_outcome {
+	OFFLOAD_FOUND,
+	OFFLOAD_NO_USE,			/* no VM's departure would be worth its cost */
+	OFFLOAD_NO_ROOM,		/* no node could take a VM whose departure would be */
+	OFFLOAD_NOT_MOVABLE,		/* some could, but a rule or `movable` forbids it */
+};
+
+void offload_begin(struct offload *offload);
+void offload_done(struct offload *offload);
+
+/* Moves nothing: offload_moved() does. */
+enum offload_outcome offload_find(struct offload *offload, const struct offload_need *need,
+				  const struct movable *movable, struct offload_move *ret);
+void offload_moved(struct offload *offload, uint32_t vm, uint32_t to);
+
+/* Returns those of the nodes that could run the VM without pressure, by measurements alone. */
+uint64_t offload_calm(const struct offload *offload, uint32_t vm, uint64_t among);
+/* Is there enough other load on the VM's node to explain why it waits for a CPU? */
+bool offload_is_crowded(const struct offload *offload, uint32_t vm);
+/* The chance that the node exceeds `high` in a window, without that VM (or OFFLOAD_NO_VM). */
+int64_t offload_chance(const struct offload *offload, uint32_t node, uint32_t without);
 
 /*
  * The earlier moves, as the VM's record keeps them. A VM that was moved stays for an hour, and does

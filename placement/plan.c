@@ -59,7 +59,6 @@ const char *plan_reason_text(enum plan_reason reason)
 		[PLAN_IS_PREFERRED] = "preferred",	    [PLAN_IS_ROOMIEST] = "roomiest",
 		[PLAN_IS_SNUG] = "snug",		    [PLAN_MAKES_ROOM] = "makes-room",
 		[PLAN_EVENS] = "evens",		    [PLAN_CLEARS_WAY] = "clears-way",
-		[PLAN_RELIEVES] = "relieves",	    [PLAN_WAITS] = "waits",
 		[PLAN_EMPTIES] = "empties",
 	};
 

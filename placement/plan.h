@@ -23,8 +23,6 @@ enum plan_reason {
 	PLAN_MAKES_ROOM,		/* for another VM */
 	PLAN_EVENS,			/* makes nodes more equal */
 	PLAN_CLEARS_WAY,		/* a step aside, so that others can pass */
-	PLAN_RELIEVES,			/* its node has been too busy for a while */
-	PLAN_WAITS,			/* it has waited for processors for a while */
 	PLAN_EMPTIES,			/* its node is to be switched off */
 	PLAN_REASONS
 };
@@ -35,8 +33,6 @@ struct plan_step {
 	enum plan_kind kind;
 	enum plan_reason reason;
 	uint32_t for_vm;		/* of PLAN_MAKES_ROOM */
-	/* Thousandths of the processors of `from` that are busy with the VM, and without it: */
-	uint32_t load_before, load_after;	/* of PLAN_RELIEVES and PLAN_WAITS */
 };
 
 struct plan {

@@ -199,8 +199,12 @@ check_PROGRAMS += %D%/bench/core
 %C%_bench_core_SOURCES = %D%/bench/core.c
 %C%_bench_core_LDADD = clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS) $(COMMON_EXT)
 check_PROGRAMS += %D%/bench/day
-%C%_bench_day_SOURCES = %D%/bench/day.c %D%/bench/traces.c %D%/bench/traces.h
-%C%_bench_day_LDADD = placement/libplacement.a lib/base/libbase.a
+%C%_bench_day_SOURCES = %D%/bench/day.c %D%/bench/day.h %D%/bench/day_rules.c \
+	%D%/bench/fleet.c %D%/bench/fleet.h %D%/bench/traces.c %D%/bench/traces.h
+%C%_bench_day_LDADD = $(%C%_bench_core_LDADD) -lm
+check_PROGRAMS += %D%/bench/decide
+%C%_bench_decide_SOURCES = %D%/bench/decide.c %D%/bench/fleet.c %D%/bench/traces.c
+%C%_bench_decide_LDADD = $(%C%_bench_core_LDADD)
 check_PROGRAMS += %D%/bench/floor
 %C%_bench_floor_SOURCES = %D%/bench/floor.c
 %C%_bench_floor_LDADD = $(CPG_LIBS)

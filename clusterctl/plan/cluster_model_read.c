@@ -17,6 +17,7 @@ enum { CPUS_MAX = 8192, VCPUS_MAX = 1000 * CPUS_MAX };
 
 /* The limit of one resource for all VMs together; the planner counts in fractions of 2^20. */
 #define TOTAL_MAX (INT64_C(1) << 42)
+#define VARIANCE_MAX (INT64_C(1) << 60)
 
 /* Defaults for fields that a document omits. */
 struct defaults {
@@ -328,6 +329,7 @@ static void read_takes(struct reader *r, const json_t *vm, int64_t *ret)
 	struct json_strict *s = &r->strict;
 	int64_t memory = json_strict_number(s, vm, "memory_mib", 1, MIB_MAX, -1);
 	int64_t overhead = r->defaults.overhead_mib + memory * r->defaults.overhead_part / 1000;
+	int64_t deviation = json_strict_thousandths(s, vm, "cpu_deviation", CPUS_MAX, 0);
 	int kind = json_strict_word(s, vm, "pages", pages, ARRAY_SIZE(pages), -1);
 
 	if (memory < 0)
@@ -339,6 +341,7 @@ static void read_takes(struct reader *r, const json_t *vm, int64_t *ret)
 	ret[PLAN_VCPUS] = json_strict_number(s, vm, "vcpus", 0, CPUS_MAX, 1);
 	ret[PLAN_CPU] = json_strict_thousandths(s, vm, "cpu_load", CPUS_MAX, 0);
 	ret[PLAN_NET] = json_strict_thousandths(s, vm, "net_load", MBIT_MAX, 0);
+	ret[PLAN_CPU_VARIANCE] = deviation * deviation;
 }
 
 static void read_guest(struct reader *r, const json_t *vm, const int64_t *takes,
@@ -417,7 +420,7 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 		"pages",     "vcpus",	  "cpu_load", "net_load", "priority", "group",
 		"owners",    "preferred", "cpu_mask", "needs",	  "barred",   "barred_moves",
 		"movable",   "drain",	  "used_mib", "balance",  "unknown",  "stranded",
-		"running",   "queued_to", "avoided", "may_stop",
+		"running",   "queued_to", "avoided", "may_stop", "cpu_deviation",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;
@@ -480,12 +483,13 @@ static void check_totals(struct reader *r)
 		[PLAN_MEMORY] = "memory",     [PLAN_PAGES_2M] = "memory",
 		[PLAN_PAGES_1G] = "memory",   [PLAN_VCPUS] = "vcpus",
 		[PLAN_CPU] = "cpu_load",      [PLAN_NET] = "net_load",
+		[PLAN_CPU_VARIANCE] = "cpu_deviation",
 	};
 	const struct plan_cluster *cluster = &r->to->cluster;
 	int64_t total[PLAN_RESOURCES] = { 0 };
 
 	*r->strict.at = '\0';
-	for (size_t v = 0; v < cluster->vms_n; v++)
+	for (size_t v = 0; v < cluster->vms_n && total[PLAN_CPU_VARIANCE] <= VARIANCE_MAX; v++)
 		for (int i = 0; i < PLAN_RESOURCES; i++) {
 			const struct plan_vm *vm = &cluster->vms[v];
 			const struct cluster_model_guest *guest = &r->to->guests[v];
@@ -493,7 +497,7 @@ static void check_totals(struct reader *r)
 
 			total[i] += (vm->takes[i] > guest->now[i] ? vm->takes[i] : guest->now[i]) *
 				    (places ? places : 1);
-			if (total[i] > TOTAL_MAX)
+			if (total[i] > (i == PLAN_CPU_VARIANCE ? VARIANCE_MAX : TOTAL_MAX))
 				json_strict_fault(&r->strict,
 						  "the VMs together have more %s than the planner "
 						  "can handle",

@@ -281,6 +281,8 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	set_number(json, "id", (int64_t)vm->id);
 	if (source->busy.loads)
 		set_processors(json, "cpu_load", node_usage_cpu(source->busy.loads, vm));
+	if (node_usage_deviation(source->busy.loads, vm))
+		set_processors(json, "cpu_deviation", node_usage_deviation(source->busy.loads, vm));
 	set_sizes(json, source, vm);
 	set_drain_terms(json, state, vm);
 	set_number(json, "used_mib", (int64_t)drain_memory(source, vm));

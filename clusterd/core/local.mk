@@ -36,6 +36,9 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/balance/pressure.h \
 	%D%/balance/relief.c \
 	%D%/balance/relief.h \
+	%D%/balance/pressure_private.h \
+	%D%/balance/pressure_signs.c \
+	%D%/balance/pressure_words.c \
 	%D%/broadcast.c \
 	%D%/cluster/halt_deadline.h \
 	%D%/core.c \
@@ -355,6 +358,9 @@ unit_tests += tests/unit/clusterd/core/test_digest_vote
 tests_unit_clusterd_core_test_digest_vote_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/balance/test_arbiter
 tests_unit_clusterd_core_balance_test_arbiter_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/balance/test_pressure
+tests_unit_clusterd_core_balance_test_pressure_SOURCES = \
+	tests/unit/clusterd/core/balance/test_pressure.c tests/bench/fleet.c
 unit_tests += tests/unit/clusterd/core/balance/test_balance
 tests_unit_clusterd_core_balance_test_balance_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/cluster/test_stop

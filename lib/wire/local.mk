@@ -24,6 +24,7 @@ noinst_LIBRARIES += %D%/libwire.a
 	%D%/message.h \
 	%D%/protocol.c \
 	%D%/soak.h \
+	%D%/strain.h \
 	%D%/utf8.c \
 	%D%/utf8.h \
 	%D%/vm_action.c \

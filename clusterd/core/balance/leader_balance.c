@@ -172,7 +172,7 @@ static void balance_act(struct core *core, struct update *update)
 void leader_balance(struct core *core, struct update *update)
 {
 	struct leader *leader = core->leader;
-	uint32_t every_ms = loads_report_ms(core->state);
+	uint32_t every_ms = loads_balance_ms(&core->loads, core->state, core->now_ms);
 
 	if (balance_mode(core->state) != BALANCE_OFF &&
 	    leader_lasted(core, leader->balanced_ms, every_ms, update)) {

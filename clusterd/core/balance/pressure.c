@@ -1,149 +1,143 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/core/balance/pressure.h"
+#include "clusterd/core/balance/pressure_private.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "base/text.h"
-#include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
-#include "clusterd/core/state/settings.h"
 #include "clusterd/core/vm/migration_network.h"
-#include "messages/cluster.h"
-#include "placement/offload.h"
 
 /* The speed of a link that no migration has used yet, and the pause that one usually ends with. */
 enum { SPEED_MIB_S = 100, PAUSE_MS = 300 };
+/* A node is short of memory if less than this part of it is free, within these bounds. */
+enum { RESERVE_PART = 16, RESERVE_LEAST_MIB = 256, RESERVE_MOST_MIB = 8192 };
 
-struct pressure {
-	const struct balance_view *view;
-	struct node_usage layout;
-	struct offload_vm *vms;
-	struct offload offload;
-	uint64_t known;			/* nodes whose load is */
-	struct assignment *assignment;	/* NULL until it is needed */
-	bool is_felt;
-	unsigned wait;			/* thousandths that a VM may have to wait */
-};
+/* ---- the planner's input ---- */
 
-static unsigned setting_permille(const struct state *state, enum setting_id percent)
+static int64_t within(uint64_t value, int64_t least, int64_t most)
 {
-	return (unsigned)state_setting_number(state, percent) * 10;
+	return value < (uint64_t)least ? least : value > (uint64_t)most ? most : (int64_t)value;
 }
 
-/* Over the slowest link that it may go by. */
-static uint32_t move_ms(const struct state *state, const Wire__Vm *vm, const struct vm_load *load)
+static uint64_t slowest_link_mib_s(const struct state *state, uint32_t from)
 {
-	uint64_t slowest = 0, ms;
+	uint64_t slowest = 0;
 
 	for (uint32_t to = 1; to <= PLAN_NODES; to++) {
-		uint64_t speed = network_speed(state, vm->owner, to);
+		uint64_t speed = network_speed(state, from, to);
 
 		slowest = speed && (!slowest || speed < slowest) ? speed : slowest;
 	}
-	slowest = slowest >> 20 ? slowest >> 20 : SPEED_MIB_S;
-	ms = loads_touched_mib(load, vm) * 1000 / slowest;
-	return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+	return slowest >> 20 ? slowest >> 20 : SPEED_MIB_S;
 }
 
-static void pressure_add_vm(struct pressure *pressure, size_t i)
+/* is_hot: its node has been overloaded for so long that the slow forecast is no excuse. */
+static struct offload_load planned_load(const struct load *load, bool is_hot)
 {
-	const struct state *state = pressure->view->state;
-	const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-	const struct vm_load *load = loads_vm(pressure->view->loads, state, vm->id,
-					      pressure->view->now_ms);
-	struct offload_vm *ret = &pressure->vms[i];
-	struct load_report lately;
+	struct offload_load ret = { .forecast = load_forecast(load),
+				    .now = load->last.of[LOAD_CPU] };
+	int64_t lately = load_average(load, LOAD_CPU, LOAD_WINDOWS);
 
-	ret->leaves = vm_phase_moving((enum vm_phase)vm->phase) ? vm->from : 0;
-	/* The load of a VM without a report counts as its node's own. */
-	pressure->layout.vms[i].takes[PLAN_CPU] = 0;
-	if (!load)
-		return;
-	lately = load_lately(&load->load);
-	pressure->layout.vms[i].takes[PLAN_CPU] = lately.cpu;
-	ret->peak = lately.peak;
-	ret->wait = lately.wait;
-	ret->waits = offload_waits(&load->load, pressure->wait);
-	if (ret->waits)
-		pressure->offload.pressed |= plan_bit(vm->owner);
-	ret->may = ret->waits || (pressure->offload.hot & plan_bit(vm->owner));
-	if (!ret->may)
-		return;
-	ret->move_ms = move_ms(state, vm, load);
-	ret->pause_ms = PAUSE_MS;
-	node_usage_check_devices(&pressure->layout, state, vm);
+	ret.wanted = ret.now;
+	if (load->is_booting)
+		ret.booting = ret.now;
+	else if (is_hot || !load->model.windows)
+		ret.forecast.mean = load->model.windows ? lately : ret.now;
+	return ret;
 }
 
-static void pressure_add_node(struct pressure *pressure, size_t i)
+static bool is_node_hot(const struct pressure *pressure, uint32_t node)
 {
-	struct plan_node *node = &pressure->layout.nodes[i];
+	return pressure->nodes[node - 1] && pressure_hot_windows(pressure, node) == LOAD_WINDOWS;
+}
+
+static void pressure_add_node(struct pressure *pressure, const struct plan_node *node)
+{
+	const struct node_load *load = pressure->nodes[node->node - 1];
 	const struct balance_view *view = pressure->view;
-	const struct node_load *load = loads_node(view->loads, view->state, node->node,
-						  view->now_ms);
 
 	if (!load)
 		return;
-	node->has[PLAN_CPU] = load->told->cpus * INT64_C(1000);
-	node->uses[PLAN_CPU] = load->others;
-	pressure->known |= plan_bit(node->node);
+	pressure->offload.nodes[node->node - 1] = (struct offload_node){
+		.cpu = within(load->told->cpus * UINT64_C(1000), 0, FORECAST_CPU_MOST),
+		.load = planned_load(&load->own, is_node_hot(pressure, node->node)),
+		.free_mib = within(load->told->free_mib, 0, PLAN_ANY),
+		.reserve_mib = within((uint64_t)node->has[PLAN_MEMORY] / RESERVE_PART,
+				      RESERVE_LEAST_MIB, RESERVE_MOST_MIB),
+	};
+	if (load->left_ms && view->now_ms < load->left_ms + loads_window_ms(view->state))
+		pressure->unsettled |= plan_bit(node->node);
 }
 
-/* False: there is none. */
-static bool find_hot(struct pressure *pressure)
+/* The node on which the VM will run when its migration has ended; 0: it runs nowhere. */
+static uint32_t node_ahead(const Wire__Vm *vm, uint64_t on)
 {
-	const struct balance_view *view = pressure->view;
-	const struct vm_load *vm;
+	if (vm->queued && plan_bit(vm->queued->to))
+		return vm->queued->to;
+	if (vm_phase_moving((enum vm_phase)vm->phase) && (on & ~plan_bit(vm->from)))
+		return plan_lowest(on & ~plan_bit(vm->from));
+	return on & plan_bit(vm->owner) ? vm->owner : 0;
+}
 
-	for (uint32_t id = 1; id <= PLAN_NODES; id++) {
-		const struct node_load *load = loads_node(view->loads, view->state, id,
-							  view->now_ms);
+static void pressure_add_vm(struct pressure *pressure, size_t i, const uint64_t *mib_s)
+{
+	const Wire__Vm *vm = pressure_vm(pressure, i);
+	const struct vm_load *load = pressure_vm_load(pressure, vm);
+	struct offload_vm *ret = &pressure->offload.vms[i];
+	struct plan_vm *planned = &pressure->layout.vms[i];
 
-		if (load && offload_is_hot(&load->load, load->told->cpus * INT64_C(1000),
-					   pressure->offload.high))
-			pressure->offload.hot |= plan_bit(id);
+	*ret = (struct offload_vm){ .node = node_ahead(vm, planned->on), .stays = true };
+	if (!ret->node)
+		return;
+	planned->on |= plan_bit(ret->node);
+	if (!load) {
+		/* It has just started or arrived, and will probably do what it did before. */
+		ret->load.now = ret->load.booting = planned->takes[PLAN_CPU];
+		load = loads_last_of_vm(pressure->view->loads, vm->id);
+		if (load && load->node != ret->node && vm->phase == WIRE__VM__PHASE__RUN)
+			pressure->unsettled |= plan_bit(load->node);
+		return;
 	}
-	if (pressure->offload.hot)
-		return true;
-	idmap_each(&view->loads->vms, i, vm)
-		if (offload_waits(&vm->load, pressure->wait))
-			return true;
-	return false;
+	ret->load = planned_load(&load->load, is_node_hot(pressure, load->node));
+	ret->load.wanted = load_unhindered(load->told->cpu, load->told->wait);
+	ret->resident_mib = within(load->told->resident_mib, 0, PLAN_ANY);
+	if (load->node != ret->node) {
+		pressure->unsettled |= plan_bit(load->node);
+		pressure->offload.nodes[ret->node - 1].free_mib -= ret->resident_mib;
+	} else if (mib_s[ret->node - 1]) {
+		ret->stays = load->load.is_booting || planned->on != plan_bit(ret->node);
+		ret->move_ms = (uint32_t)within(
+			loads_touched_mib(load, vm) * 1000 / mib_s[ret->node - 1], 0, UINT32_MAX);
+		ret->pause_ms = PAUSE_MS;
+		node_usage_check_devices(&pressure->layout, pressure->view->state, vm);
+	}
 }
 
-/* ---- what comes of it ---- */
-
-static void say_why(const struct pressure *pressure, const struct plan_step *step, char *why,
-		    size_t size)
+static struct offload *pressure_offload(struct pressure *pressure)
 {
-	const char *from = node_name(pressure->view->state, step->from);
-	char window[TEXT_QUANTITY_SIZE];
-	uint64_t ms = loads_window_ms(pressure->view->state) * UINT64_C(3);
+	const struct plan_cluster *cluster = &pressure->layout.cluster;
+	const struct balance_view *view = pressure->view;
+	struct offload *offload = &pressure->offload;
+	uint64_t mib_s[PLAN_NODES] = { 0 };	/* 0: no VM has a reason to leave the node */
 
-	text_format_ms(window, ms);
-	if (step->reason == PLAN_WAITS)
-		snprintf(why, size, MSG_BALANCE_WAITED, from, pressure->vms[step->vm].wait / 10,
-			 window);
-	else
-		snprintf(why, size, MSG_BALANCE_BUSY, from, step->load_before / 10, window,
-			 step->load_after / 10);
-}
+	if (offload->assignment)
+		return offload;
+	for (size_t i = 0; i < pressure->signs_n; i++) {
+		uint32_t node = pressure->signs[i].need.node;
 
-static struct assignment *pressure_assignment(struct pressure *pressure)
-{
-	if (pressure->assignment)
-		return pressure->assignment;
-	node_usage_make(pressure->view->state, pressure->view->loads, NULL, &pressure->layout);
-	pressure->vms = mem_new_array(struct offload_vm, pressure->layout.cluster.vms_n);
-	pressure->offload.vms = pressure->vms;
-	for (size_t i = 0; i < pressure->layout.cluster.vms_n; i++)
-		pressure_add_vm(pressure, i);
-	for (size_t i = 0; i < pressure->layout.cluster.nodes_n; i++)
-		pressure_add_node(pressure, i);
-	pressure->assignment = assignment_new(&pressure->layout.cluster);
-	pressure->assignment->nodes &= pressure->known;
-	return pressure->assignment;
+		if (!mib_s[node - 1])
+			mib_s[node - 1] = slowest_link_mib_s(view->state, node);
+	}
+	node_usage_make(view->state, view->loads, NULL, &pressure->layout);
+	offload->vms = mem_new_array(struct offload_vm, cluster->vms_n);
+	for (size_t i = 0; i < cluster->nodes_n; i++)
+		pressure_add_node(pressure, &cluster->nodes[i]);
+	for (size_t i = 0; i < cluster->vms_n; i++)
+		pressure_add_vm(pressure, i, mib_s);
+	offload->assignment = assignment_new(cluster);
+	offload_begin(offload);
+	pressure_weigh_signs(pressure);
+	return offload;
 }
 
 struct pressure *pressure_new(const struct balance_view *view)
@@ -151,86 +145,80 @@ struct pressure *pressure_new(const struct balance_view *view)
 	struct pressure *pressure = mem_new(struct pressure);
 
 	pressure->view = view;
-	pressure->offload.high = setting_permille(view->state, SET_BALANCE_HIGH_PERCENT);
-	pressure->offload.low = setting_permille(view->state, SET_BALANCE_LOW_PERCENT);
-	pressure->offload.moves = 1;
-	pressure->wait = setting_permille(view->state, SET_BALANCE_WAIT_PERCENT);
-	pressure->is_felt = find_hot(pressure);
+	pressure_read_signs(pressure);
+	if (pressure->signs_n)
+		pressure_offload(pressure);
 	return pressure;
 }
 
 void pressure_free(struct pressure *pressure)
 {
-	if (pressure->assignment) {
-		assignment_free(pressure->assignment);
+	if (pressure->offload.assignment) {
+		offload_done(&pressure->offload);
+		assignment_free(pressure->offload.assignment);
 		node_usage_done(&pressure->layout);
 	}
-	free(pressure->vms);
+	free(pressure->offload.vms);
+	free(pressure->signs);
 	free(pressure);
 }
+
+/* ---- answers ---- */
 
 bool pressure_next(struct pressure *pressure, const struct movable *movable,
 		   struct balance_move *ret)
 {
-	struct assignment *assignment;
-	struct plan plan = { 0 };
-	struct plan_step *step;
+	struct offload_move move;
 
-	if (!pressure->is_felt)
-		return false;
-	assignment = pressure_assignment(pressure);
-	for (uint32_t v = 0; v < pressure->layout.cluster.vms_n; v++)
-		if (pressure->vms[v].may)
-			pressure->layout.vms[v].moves = movable_nodes(movable, v);
-	offload_plan(assignment, &pressure->offload, &plan);
-	if (!plan.steps_n)
-		return false;
-	step = plan.steps;
-	assignment_set(assignment, step->vm, plan_bit(step->from));
-	*ret = (struct balance_move){ .vm = pressure->layout.vms[step->vm].vm, .from = step->from,
-				      .to = step->to, .relief = WIRE__RELIEF__INIT };
-	ret->cause = step->reason == PLAN_WAITS ? WIRE__VM_MOVE__CAUSE__WAIT
-						: WIRE__VM_MOVE__CAUSE__LOAD;
-	ret->relief.measure = WIRE__RELIEF__MEASURE__CPU;
-	ret->relief.before = step->load_before;
-	ret->relief.expected = step->load_after;
-	say_why(pressure, step, ret->why, sizeof(ret->why));
-	plan_free(&plan);
-	return true;
+	for (size_t i = 0; i < pressure->signs_n; i++) {
+		struct sign *sign = &pressure->signs[i];
+
+		if (sign->is_futile || sign->is_exhausted || !pressure_sign_holds(pressure, sign))
+			continue;
+		if (offload_find(&pressure->offload, &sign->need, movable, &move) ==
+		    OFFLOAD_FOUND) {
+			pressure_describe_move(pressure, sign, &move, ret);
+			return true;
+		}
+		/* Later moves of this round take room away more often than they make any. */
+		sign->is_exhausted = true;
+	}
+	return false;
 }
 
 void pressure_moved(struct pressure *pressure, uint32_t vm, uint32_t to)
 {
-	struct assignment *assignment = pressure_assignment(pressure);
+	struct offload *offload = pressure_offload(pressure);
 
-	pressure->vms[vm].leaves = plan_lowest(assignment->on[vm]);
-	assignment_set(assignment, vm, assignment->on[vm] | plan_bit(to));
+	pressure->unsettled |= plan_bit(offload->vms[vm].node);
+	offload_moved(offload, vm, to);
 }
 
 uint64_t pressure_calm(struct pressure *pressure, uint32_t vm, uint64_t among)
 {
-	const struct assignment *assignment = pressure_assignment(pressure);
-
-	among &= pressure->known & ~pressure->offload.hot & ~pressure->offload.pressed;
-	for (uint32_t n = 0; n < PLAN_NODES; n++)
-		if ((assignment->use.used[n][PLAN_CPU] + pressure->vms[vm].peak) * 1000 >
-		    assignment->node[n].has[PLAN_CPU] * pressure->offload.low)
-			among &= ~plan_bit(n + 1);
-	return among;
+	return offload_calm(pressure_offload(pressure), vm, among);
 }
 
 size_t pressure_unrelieved(struct pressure *pressure, const struct movable *movable,
 			   struct balance_finding *ret, size_t max)
 {
-	struct balance_move move;
+	uint64_t covered = pressure->unsettled;	/* nodes whose CPU load needs no more words */
+	struct offload_move move;
 	size_t n = 0;
 
-	if (pressure_next(pressure, movable, &move))
-		return 0;
-	for (uint64_t hot = pressure->offload.hot; hot && n < max; hot &= hot - 1, n++) {
-		ret[n] = (struct balance_finding){ .node = plan_lowest(hot) };
-		snprintf(ret[n].text, sizeof(ret[n].text), "%s is overloaded",
-			 node_name(pressure->view->state, ret[n].node));
+	for (size_t i = 0; i < pressure->signs_n && n < max; i++) {
+		const struct sign *sign = &pressure->signs[i];
+		uint64_t busy = sign->figure == LOAD_CPU ? plan_bit(sign->need.node) : 0;
+		enum offload_outcome outcome = OFFLOAD_NO_USE;
+
+		if (sign->need.kind == OFFLOAD_RISK || (covered & busy) ||
+		    !pressure_sign_holds(pressure, sign))
+			continue;
+		covered |= busy;
+		if (!sign->is_futile)
+			outcome = offload_find(&pressure->offload, &sign->need, movable, &move);
+		if (outcome != OFFLOAD_FOUND)
+			pressure_describe_finding(pressure, sign, outcome, &ret[n++]);
 	}
 	return n;
 }
@@ -238,10 +226,19 @@ size_t pressure_unrelieved(struct pressure *pressure, const struct movable *mova
 bool pressure_measure(const struct balance_view *view, const Wire__Relief *relief, uint32_t from,
 		      uint32_t *ret_value)
 {
-	const struct node_load *load = loads_node(view->loads, view->state, from, view->now_ms);
+	const struct node_load *node =
+		plan_bit(from) ? loads_node(view->loads, view->state, from, view->now_ms) : NULL;
+	const struct vm_load *vm = loads_vm(view->loads, view->state, relief->vm, view->now_ms);
+	const struct load *waits = vm ? &vm->load : node && !relief->vm ? &node->load : NULL;
+	uint32_t window_ms = loads_window_ms(view->state);
 
-	if (!load || !load->told->cpus || relief->measure != WIRE__RELIEF__MEASURE__CPU)
+	if (relief->measure == WIRE__RELIEF__MEASURE__CPU && node && node->told->cpus)
+		*ret_value = load_present(&node->load, LOAD_CPU, window_ms) / node->told->cpus;
+	else if (relief->measure == WIRE__RELIEF__MEASURE__CPU_WAIT && waits)
+		*ret_value = load_present(waits, LOAD_CPU_WAIT, window_ms);
+	else if (relief->measure == WIRE__RELIEF__MEASURE__MEMORY_WAIT && waits)
+		*ret_value = load_present(waits, LOAD_MEMORY_WAIT, window_ms);
+	else
 		return false;
-	*ret_value = load->told->cpu / load->told->cpus;
 	return true;
 }

@@ -13,14 +13,22 @@
 #include "clusterd/core/state/state.h"
 #include "placement/load.h"
 
+enum { LOADS_PAST_WINDOWS = 64 };
+
 /* The last report; NULL: nothing yet. */
 struct node_load {
 	struct load load;
+	struct load own;		/* the CPU load that no guest caused */
 	Wire__Load *told;		/* without its guests */
-	uint32_t others;		/* of told->cpu, what no guest used */
+	uint16_t past[LOADS_PAST_WINDOWS];	/* CPU usage in thousandths, the latest first */
+	uint32_t past_n;
+	uint64_t cpu_strain_ms, memory_strain_ms;	/* how long it has lasted: wire/strain.h */
+	uint64_t left_ms;		/* when one of its VMs last turned up on another node */
 };
 struct vm_load {
-	struct load load;
+	struct load load;		/* on a saturated node, LOAD_CPU is what it asked for */
+	uint32_t node;			/* that has last reported it */
+	uint32_t expected, deviation;	/* its CPU load, as placement counts it */
 	uint64_t resident_mib;		/* what its QEMU has; while it only wavers, the most … */
 	uint64_t of_mib;		/* … and of which that is: what its guest was given */
 	Wire__GuestLoad *told;
@@ -63,5 +71,10 @@ uint64_t loads_touched_mib(const struct vm_load *load, const Wire__Vm *vm);
 /* The length of a window, and the interval of reports. */
 uint32_t loads_window_ms(const struct state *state);
 uint32_t loads_report_ms(const struct state *state);
+
+/* Strain that has lasted so long is not a spike. */
+uint32_t loads_severe_ms(const struct state *state);
+/* The time between two rounds of the balancer, which is short while a node's strain is new. */
+uint32_t loads_balance_ms(const struct loads *loads, const struct state *state, uint64_t now_ms);
 
 #endif

@@ -75,7 +75,14 @@ static void add_guest(const Wire__Essence *essence, int64_t *takes)
 
 static int64_t cpu_of(const struct vm_load *load)
 {
-	return load ? load_lately(&load->load).cpu : 0;
+	return load ? load->expected : 0;
+}
+
+int64_t node_usage_deviation(const struct loads *loads, const Wire__Vm *vm)
+{
+	const struct vm_load *load = loads_last_of_vm(loads, vm->id);
+
+	return load ? load->deviation : 0;
 }
 
 int64_t node_usage_cpu(const struct loads *loads, const Wire__Vm *vm)
@@ -129,6 +136,7 @@ static void vm_demand(const Wire__Vm *vm, struct terms terms, const struct vm_lo
 	ret[PLAN_MEMORY] = clamp_amount(
 		(uint64_t)(ret[PLAN_MEMORY] + excess_resident_mib(load, vm, ret[PLAN_MEMORY])));
 	ret[PLAN_CPU] = cpu_of(load);
+	ret[PLAN_CPU_VARIANCE] = load ? (int64_t)load->deviation * load->deviation : 0;
 }
 
 void node_usage_takes(const struct state *state, const struct loads *loads, const Wire__Vm *vm,
@@ -147,7 +155,7 @@ int64_t node_usage_others(const struct loads *loads, const Wire__Node *node)
 {
 	const struct node_load *load = loads_last_of_node(loads, (uint32_t)node->id);
 
-	return load ? load->others : 0;
+	return load ? load_average(&load->own, LOAD_CPU, LOAD_WINDOWS) : 0;
 }
 
 /*

@@ -30,8 +30,9 @@ void node_usage_takes_next(const struct state *state, const struct loads *loads,
 /* The resource from which a guest has its memory. */
 enum plan_resource node_usage_memory_of(const Wire__Essence *essence);
 
-/* Thousandths of a processor: what a VM has used lately, and what a node does beside its VMs. */
+/* Thousandths of a processor: a VM's expected load and its deviation, and a node's own load. */
 int64_t node_usage_cpu(const struct loads *loads, const Wire__Vm *vm);
+int64_t node_usage_deviation(const struct loads *loads, const Wire__Vm *vm);
 int64_t node_usage_others(const struct loads *loads, const Wire__Node *node);
 
 /* It changes when a report of load changes the memory that a VM takes. */

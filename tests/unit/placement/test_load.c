@@ -1,69 +1,81 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the averages and peaks of measured load. */
+/* Tests the windows of recent load, and the forecast that is made from them. */
 #include "placement/load.h"
 #include "tests/unit/unit.h"
 
+#include <stdlib.h>
+
 enum { MINUTE = 60 * 1000 };
 
-/* One report a minute, from then on. Returns when the next one would come. */
-static uint64_t does(struct load *load, uint32_t cpu, uint32_t minutes, uint64_t from_ms)
+static uint64_t now;
+
+static void report(struct load *load, unsigned n, uint32_t ms, uint32_t cpu)
 {
-	for (uint32_t i = 0; i < minutes; i++, from_ms += MINUTE)
-		load_add(load, &(struct load_report){ cpu, 2 * cpu, cpu / 10 }, LOAD_WINDOW_MS,
-			 from_ms);
-	return from_ms;
+	while (n--)
+		load_add(load, &(struct load_report){ { cpu, cpu / 10 } }, LOAD_WINDOW_MS,
+			 now += ms);
 }
 
-static void test_while(void)
+static void test_windows(void)
 {
 	struct load load = { 0 };
-	uint64_t now;
 
-	CU_ASSERT(load_lately(&load).cpu == 0 && load_least(&load, 1).cpu == 0);
-	now = does(&load, 900, 1, MINUTE);
-	CU_ASSERT(load_lately(&load).cpu == 900 && load_least(&load, 1).cpu == 0);
-	now = does(&load, 900, 10, now);
-	CU_ASSERT(load_least(&load, 2).cpu == 900 && load_least(&load, LOAD_WINDOWS).cpu == 0);
-	does(&load, 900, 5, now);
-	CU_ASSERT_EQUAL(load_least(&load, LOAD_WINDOWS).cpu, 900);
-	CU_ASSERT_EQUAL(load_least(&load, LOAD_WINDOWS).peak, 1800);
-	CU_ASSERT_EQUAL(load_least(&load, LOAD_WINDOWS).wait, 90);
-}
-
-/* It is in one window, whatever comes before and after. */
-static void test_spike(void)
-{
-	struct load load = { 0 };
-	uint64_t now = does(&load, 100, 16, MINUTE);
-
-	now = does(&load, 5000, 5, now);
-	CU_ASSERT_EQUAL(load_least(&load, 1).cpu, 5000);
-	CU_ASSERT_EQUAL(load_least(&load, 2).cpu, 100);
-	CU_ASSERT_EQUAL(load_lately(&load).cpu, (5000 + 100 + 100) / 3);
-	CU_ASSERT_EQUAL(load_lately(&load).peak, 10000);
-	/* A forgotten sample is no peak any more; one that is not yet in a full window is. */
-	now = does(&load, 100, 15, now);
-	CU_ASSERT_EQUAL(load_lately(&load).peak, 200);
-	does(&load, 300, 1, now);
-	CU_ASSERT_EQUAL(load_lately(&load).cpu, 100);
-	CU_ASSERT_EQUAL(load_lately(&load).peak, 600);
+	CU_ASSERT_EQUAL(load_average(&load, LOAD_CPU, 1), 0);
+	report(&load, 14, MINUTE, 900);
+	CU_ASSERT(load_average(&load, LOAD_CPU, 3) == 900 && load_least(&load, LOAD_CPU) == 0);
+	report(&load, 1, MINUTE, 900);
+	CU_ASSERT(load_least(&load, LOAD_CPU) == 900 && load_least(&load, LOAD_CPU_WAIT) == 90);
+	/* Six quick reports weigh as much as one of a minute. */
+	report(&load, 6, MINUTE / 6, 5000);
+	report(&load, 4, MINUTE, 1000);
+	CU_ASSERT(load_average(&load, LOAD_CPU, 1) == 1800 && load_least(&load, LOAD_CPU) == 900);
+	load_forget_waits(&load);
+	CU_ASSERT(load_least(&load, LOAD_CPU) == 900 && load_least(&load, LOAD_CPU_WAIT) == 0);
 }
 
 static void test_gap(void)
 {
 	struct load load = { 0 };
-	uint64_t now = does(&load, 900, 16, MINUTE);
 
-	/* One report that is late is no gap. */
-	now = does(&load, 900, 1, now + MINUTE);
-	CU_ASSERT_EQUAL(load_least(&load, LOAD_WINDOWS).cpu, 900);
-	CU_ASSERT(load_is_known(&load, LOAD_WINDOW_MS, now));
-	now += LOAD_WINDOW_MS / 2;
-	CU_ASSERT(!load_is_known(&load, LOAD_WINDOW_MS, now));
-	does(&load, 800, 1, now);
-	CU_ASSERT(load_least(&load, 1).cpu == 0 && load_lately(&load).cpu == 800);
-	/* Nor is anything known by a clock that was another one. */
-	CU_ASSERT(!load_is_known(&load, LOAD_WINDOW_MS, MINUTE));
+	report(&load, 15, MINUTE, 900);
+	CU_ASSERT(load_is_known(&load, LOAD_WINDOW_MS, now + LOAD_WINDOW_MS / 2));
+	CU_ASSERT(!load_is_known(&load, LOAD_WINDOW_MS, now - 1));
+	report(&load, 1, LOAD_WINDOW_MS / 2 + 1, 800);
+	CU_ASSERT(load_least(&load, LOAD_CPU) == 0 && load_average(&load, LOAD_CPU, 3) == 800);
+	CU_ASSERT_EQUAL(load_forecast(&load).mean, 900);
 }
 
-UNIT_MAIN("placement/load", { "while", test_while }, { "spike", test_spike }, { "gap", test_gap })
+static void test_forecast(void)
+{
+	struct load noisy = { 0 }, shifted = { 0 };
+
+	for (unsigned i = 0; i < 200; i++)
+		report(&noisy, 5, MINUTE, i % 2 ? 1500 : 500);
+	forecast_seed(&noisy.model, 7, 7);
+	CU_ASSERT(llabs(load_forecast(&noisy).mean - 1000) < 30);
+	CU_ASSERT(llabs(forecast_deviation(load_forecast(&noisy).variance) - 500) < 30);
+	forecast_seed(&shifted.model, 500, 49);
+	forecast_seed(&shifted.model, UINT32_MAX, UINT64_MAX);
+	CU_ASSERT(load_forecast(&shifted).mean == 500 && load_forecast(&shifted).variance == 49);
+	report(&shifted, 30, MINUTE, 1500);
+	CU_ASSERT(load_forecast(&shifted).mean > 1250);
+}
+
+static void test_chance(void)
+{
+	int64_t before = 0;
+
+	CU_ASSERT(forecast_deviation(99) == 9 && forecast_deviation(100) == 10);
+	CU_ASSERT_EQUAL(forecast_deviation(INT64_MAX), 3037000499);
+	for (int64_t mean = 0; mean <= 20000; mean += 50) {
+		int64_t chance = forecast_chance((struct forecast){ mean, 1000000 }, 8000);
+
+		CU_ASSERT(chance >= before);
+		CU_ASSERT(mean != 7000 || chance * 100 / FORECAST_CERTAIN == 15);
+		before = chance;
+	}
+	CU_ASSERT_EQUAL(before, FORECAST_CERTAIN);
+}
+
+UNIT_MAIN("placement/load", { "windows", test_windows }, { "gap", test_gap },
+	  { "forecast", test_forecast }, { "chance", test_chance })

@@ -243,7 +243,8 @@ static void test_loads(void)
 	struct node_usage layout;
 	char why[SNAPSHOT_WHY_SIZE];
 
-	hear(&loads, source.state, 1, 7777);
+	for (int i = 0; i < LOAD_REPORTS; i++)
+		hear(&loads, source.state, 1, 7777);
 	hear(&loads, source.state, 2, 2001);
 	source.busy.loads = &loads;
 	node_usage_make(source.state, &loads, NULL, &layout);
@@ -253,6 +254,7 @@ static void test_loads(void)
 	CU_ASSERT_EQUAL(layout.nodes[0].uses[PLAN_CPU], 7777 - 999);
 	CU_ASSERT_EQUAL(layout.nodes[0].has[PLAN_CPU], 6400);
 	CU_ASSERT(layout.vms[2].takes[PLAN_MEMORY] >= 5000);
+	CU_ASSERT(layout.vms[2].takes[PLAN_CPU_VARIANCE] > 0);
 	CU_ASSERT_EQUAL(snapshot->cluster.nodes_n, layout.cluster.nodes_n);
 	for (size_t i = 0; i < layout.cluster.nodes_n; i++) {
 		const struct plan_node *node = &snapshot->cluster.nodes[i];
@@ -267,6 +269,8 @@ static void test_loads(void)
 
 		CU_ASSERT_EQUAL(vm->takes[PLAN_MEMORY], layout.vms[i].takes[PLAN_MEMORY]);
 		CU_ASSERT_EQUAL(vm->takes[PLAN_CPU], layout.vms[i].takes[PLAN_CPU]);
+		CU_ASSERT_EQUAL(vm->takes[PLAN_CPU_VARIANCE],
+				layout.vms[i].takes[PLAN_CPU_VARIANCE]);
 		CU_ASSERT_EQUAL(vm->on, layout.vms[i].on);
 	}
 	cluster_model_free(snapshot);

@@ -82,10 +82,14 @@ static struct world *world_with_five(void)
 static const struct work busy[] = { { "a", 4500, 0 }, { "d", 3000, 0 }, { "b", 500, 0 },
 				    { "c", 1000, 0 } };
 
+static const struct work calm[] = { { "a", 500, 0 }, { "d", 500, 0 }, { "b", 500, 0 },
+				    { "e", 500, 0 }, { "c", 500, 0 } };
+
 static void test_recommended(void)
 {
 	struct world *world = world_with_five();
 
+	pass(world, 5, calm, ARRAY_SIZE(calm));
 	/* Not for a spike of ten minutes. */
 	pass(world, 10, busy, ARRAY_SIZE(busy));
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_ADVICE), 0);
@@ -158,6 +162,7 @@ static void test_crashed_stays(void)
 	Wire__DomainNews domain = WIRE__DOMAIN_NEWS__INIT;
 	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
 
+	pass(world, 5, calm, ARRAY_SIZE(calm));
 	pass(world, 10, busy, ARRAY_SIZE(busy));
 	ref.vm = world_vm(world, "d")->id;
 	ref.uuid = world_vm(world, "d")->uuid;
@@ -173,11 +178,11 @@ static void test_crashed_stays(void)
 	world_free(world);
 }
 
-/* Its node is half idle, but it has to wait: for a guest with pinned processors, say. */
+/* Its node is not overloaded, but its VMs get in each other's way. */
 static void test_waits(void)
 {
-	static const struct work waits[] = { { "a", 2000, 0 }, { "d", 1000, 400 }, { "b", 500, 0 },
-					     { "c", 1000, 0 } };
+	static const struct work waits[] = { { "a", 3500, 200 }, { "d", 1000, 400 },
+					     { "b", 500, 0 }, { "c", 1000, 0 } };
 	struct world *world = world_with_five();
 
 	setting(world, "balance.mode", "automatic");
@@ -196,6 +201,7 @@ static void test_next_leader(void)
 	struct world *world = world_with_five();
 
 	setting(world, "balance.mode", "automatic");
+	pass(world, 5, calm, ARRAY_SIZE(calm));
 	pass(world, 14, works, ARRAY_SIZE(works));
 	CU_ASSERT(world_has(world, "e", 2));
 	world_stop_daemon(world, 1);

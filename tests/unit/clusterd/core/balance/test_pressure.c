@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which migration follows from load reports, when, and what is said if none does. */
+#include "clusterd/core/balance/pressure.h"
+
+#include <string.h>
+
+#include "clusterd/core/placement/place.h"
+#include "messages/cluster.h"
+#include "messages/load.h"
+#include "tests/bench/fleet.h"
+#include "tests/unit/said.h"
+#include "tests/unit/unit.h"
+#include "wire/message.h"
+
+enum { MINUTE_MS = 60000, CPUS = 10, MEMORY_MIB = 65536, NEVER = -1 };
+
+static struct fleet *fleet;
+static uint64_t held;			/* VMs that may not move, by position */
+static struct balance_move move;
+static struct balance_finding finding;
+
+static uint64_t unless_held(void *userdata, uint32_t vm)
+{
+	return vm < 64 && held >> vm & 1 ? 0 : UINT64_MAX;
+}
+
+/* vm0 and the smaller vm1 run on n1. n2 has some load of its own, and n3 none. */
+static void begin(uint32_t first, uint32_t second)
+{
+	if (fleet)
+		fleet_free(fleet);
+	held = 0;
+	fleet = fleet_new(3, CPUS, MEMORY_MIB);
+	fleet_add(fleet, 1, 16384, first);
+	fleet_add(fleet, 1, 2048, second);
+	fleet->nodes[2].cpu = 1000;
+}
+
+static bool decide(void)
+{
+	struct pressure *pressure = pressure_new(&fleet->view);
+	const struct movable movable = { unless_held, NULL };
+	bool moves = pressure_next(pressure, &movable, &move);
+
+	finding = (struct balance_finding){ 0 };
+	pressure_unrelieved(pressure, &movable, &finding, 1);
+	pressure_free(pressure);
+	return moves;
+}
+
+/* Returns after how many of these reports a migration is planned. */
+static int reports(int n, uint32_t ms)
+{
+	for (int i = 1; i <= n; i++) {
+		fleet_report(fleet, ms);
+		if (decide())
+			return i;
+	}
+	return NEVER;
+}
+
+static int minutes(int n)
+{
+	return reports(n, MINUTE_MS);
+}
+
+static bool moves(uint32_t vm, uint32_t to, Wire__VmMove__Cause cause)
+{
+	return decide() && move.vm == vm + 1 && move.to == to && move.cause == cause;
+}
+
+#define MOVES(vm, to, cause) CU_ASSERT(moves(vm, to, WIRE__VM_MOVE__CAUSE__##cause))
+#define STAYS(...) CU_ASSERT(!decide() && said_has(finding.text, SAID(__VA_ARGS__)))
+
+static void limit_waits(uint32_t v, uint32_t cpu, uint32_t memory)
+{
+	Wire__Vm *vm = fleet_open(fleet, v);
+
+	vm->max_cpu_wait = cpu;
+	vm->max_memory_wait = memory;
+	fleet_put(fleet, vm);
+}
+
+/* ---- CPU load ---- */
+
+static void test_spike(void)
+{
+	for (int phase = 0; phase < 5; phase++) {
+		begin(3500, 3000);
+		CU_ASSERT_EQUAL(minutes(20 + phase), NEVER);
+		fleet->vms[0].cpu = 6400;
+		CU_ASSERT_EQUAL(minutes(5), NEVER);
+		fleet->vms[0].cpu = 3500;
+		CU_ASSERT_EQUAL(minutes(60), NEVER);
+	}
+}
+
+static void test_lasting(void)
+{
+	uint32_t measured = 0;
+
+	begin(100, 100);
+	minutes(600);
+	fleet->vms[0].cpu = fleet->vms[1].cpu = 4200;
+	CU_ASSERT_EQUAL(minutes(60), 15);
+	MOVES(1, 3, LOAD);
+	CU_ASSERT(said_has(move.why, SAID(MSG_BALANCE_BUSY, "percent=84", "duration=15 min")));
+	CU_ASSERT(move.relief.before == 840 && move.relief.expected == 420);
+	fleet_move(fleet, &move);
+	CU_ASSERT_FALSE(decide());
+	CU_ASSERT_EQUAL(minutes(6), NEVER);
+	CU_ASSERT(pressure_measure(&fleet->view, &move.relief, 1, &measured) && measured == 420);
+	CU_ASSERT_EQUAL(minutes(600), NEVER);
+	fleet->view.now_ms += LOAD_WINDOW_MS;
+	CU_ASSERT_FALSE(pressure_measure(&fleet->view, &move.relief, 1, &measured));
+}
+
+/* With the same mean, only the node whose load varies is relieved. */
+static void test_risk(void)
+{
+	for (uint64_t deviation = 0; deviation <= 1000; deviation += 1000) {
+		begin(3600, 3600);
+		loads_seed(&fleet->loads, 1, 3600, deviation * deviation);
+		loads_seed(&fleet->loads, 2, 3600, 0);
+		CU_ASSERT_EQUAL(minutes(60) != NEVER, deviation != 0);
+	}
+	CU_ASSERT(said_has(move.why, SAID(MSG_LOAD_RISK, "node=n1", "limit=80")));
+}
+
+static void test_severe(void)
+{
+	begin(1000, 5000);
+	minutes(60);
+	fleet->vms[0].cpu = 6000;
+	CU_ASSERT_EQUAL(reports(2, 10000), NEVER);
+	fleet->vms[0].cpu = 1000;
+	CU_ASSERT_EQUAL(minutes(2), NEVER);
+	CU_ASSERT_EQUAL(loads_balance_ms(&fleet->loads, fleet->state, fleet->view.now_ms), 60000);
+	fleet->vms[0].cpu = 6000;
+	CU_ASSERT_EQUAL(reports(6, 10000), 3);
+	CU_ASSERT_EQUAL(loads_balance_ms(&fleet->loads, fleet->state, fleet->view.now_ms), 5000);
+	MOVES(1, 3, LOAD);
+	fleet_move(fleet, &move);
+	CU_ASSERT_FALSE(decide());
+}
+
+static void test_prone_to_spikes(void)
+{
+	begin(1000, 3500);
+	for (int i = 0; i < 2; i++) {
+		minutes(60);
+		fleet->vms[0].cpu = 5500;
+		minutes(5);
+		fleet->vms[0].cpu = 1000;
+	}
+	minutes(60);
+	fleet->vms[0].cpu = 6500;
+	CU_ASSERT_EQUAL(minutes(10), 6);
+}
+
+static void test_boot(void)
+{
+	begin(3000, 2000);
+	minutes(62);
+	fleet_add(fleet, 1, 1024, 6000);
+	CU_ASSERT_EQUAL(minutes(4), NEVER);
+	fleet->vms[2].cpu = 100;
+	CU_ASSERT_EQUAL(minutes(60), NEVER);
+}
+
+/* No single VM changes the node's chance of overload by much. */
+static void test_many_small(void)
+{
+	int n = 0;
+
+	begin(0, 0);
+	for (int i = 0; i < 150; i++)
+		fleet_add(fleet, 1, 128, 62);
+	for (; minutes(20) != NEVER && n < 100; n++)
+		fleet_move(fleet, &move);
+	CU_ASSERT(n >= 21 && n <= 37);
+}
+
+static void test_no_help(void)
+{
+	begin(4500, 4500);
+	fleet->nodes[2].cpu = fleet->nodes[3].cpu = 5000;
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	STAYS(MSG_LOAD_NO_ROOM, "symptom", MSG_LOAD_NODE_BUSY, "node=n1", "percent=90");
+	begin(4500, 4500);
+	held = 3;
+	minutes(20);
+	STAYS(MSG_LOAD_NOT_MOVABLE);
+	begin(0, 0);
+	fleet->nodes[1].cpu = 9000;
+	minutes(20);
+	STAYS(MSG_LOAD_NO_USE);
+}
+
+static void test_placement(void)
+{
+	for (uint32_t steady = 2; steady <= 3; steady++) {
+		char why[1024];
+		Wire__Vm *vm;
+
+		begin(9000, 0);
+		fleet->nodes[2].cpu = 0;
+		fleet_add(fleet, steady, 1024, 4000);
+		fleet_add(fleet, 5 - steady, 1024, 4000);
+		loads_seed(&fleet->loads, 4, 4000, UINT64_C(2000) * 2000);
+		minutes(1);
+		vm = fleet_open(fleet, 1);
+		wire_free(vm->maybe[--vm->n_maybe]);
+		vm->owner = 0;
+		vm->phase = WIRE__VM__PHASE__OFF;
+		fleet_put(fleet, vm);
+		CU_ASSERT_EQUAL(place_one(fleet->state, &fleet->loads, fleet->view.ready,
+					  state_vm(fleet->state, 2), 0, why, sizeof(why)),
+				steady);
+	}
+}
+
+/* ---- waits ---- */
+
+static void test_cheaper_one_moves(void)
+{
+	for (uint32_t sufferer = 0; sufferer < 2; sufferer++) {
+		begin(3000, 3000);
+		fleet->vms[0].wait = fleet->vms[1].wait = 80;
+		CU_ASSERT_EQUAL(minutes(20), NEVER);
+		limit_waits(sufferer, 5, 0);
+		MOVES(1, 3, WAIT);
+		CU_ASSERT(said_is(move.why, sufferer ? MSG_BALANCE_WAITED : MSG_LOAD_NEIGHBOUR,
+				  NULL));
+		CU_ASSERT(move.relief.vm == sufferer + 1 && move.relief.before == 80);
+		held = 2;
+		MOVES(0, 3, WAIT);
+		fleet_move(fleet, &move);
+		CU_ASSERT(!decide() && !finding.node);
+	}
+}
+
+static void test_own_fault(void)
+{
+	begin(2000, 3000);
+	fleet->vms[0].wait = 600;
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	STAYS(MSG_LOAD_OWN_CPU, "symptom", MSG_LOAD_VM_CPU, "vm=vm0", "percent=60");
+	begin(100, 100);
+	fleet->vms[0].memory_wait = fleet->nodes[1].memory_wait = 300;
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	STAYS(MSG_LOAD_OWN_MEMORY);
+	begin(100, 100);
+	fleet->vms[0].io_wait = 300;
+	CU_ASSERT(minutes(20) == NEVER && !finding.node);
+	limit_waits(0, 5, 0);
+	STAYS(MSG_LOAD_SLOW_STORAGE);
+}
+
+static void test_memory(void)
+{
+	begin(100, 100);
+	fleet->nodes[1].memory_wait = 200;
+	fleet->nodes[1].free_mib = 3000;
+	fleet->nodes[3].free_mib = 5000;
+	CU_ASSERT_EQUAL(minutes(20), 15);
+	MOVES(1, 2, MEMORY);
+	CU_ASSERT(move.relief.before == 200 && !move.relief.expected && !move.relief.vm);
+	/* The effect is measured before the next one leaves. */
+	fleet_move(fleet, &move);
+	CU_ASSERT_EQUAL(minutes(20), 6);
+	fleet->nodes[2].memory_wait = 150;
+	minutes(1);
+	STAYS(MSG_LOAD_NO_ROOM, "symptom", MSG_LOAD_NODE_MEMORY, "node=n1");
+}
+
+static void test_memory_of_vm(void)
+{
+	begin(100, 100);
+	fleet->nodes[1].free_mib = 3000;
+	fleet->vms[0].memory_wait = 50;
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	limit_waits(0, 0, 2);
+	MOVES(1, 3, MEMORY);
+	limit_waits(0, 0, 0);
+	fleet->nodes[1].memory_wait = 600;
+	CU_ASSERT_EQUAL(reports(6, 10000), 3);
+}
+
+static void test_absurd_reports(void)
+{
+	begin(UINT32_MAX, UINT32_MAX);
+	fleet->nodes[1].cpus = 4000000;
+	fleet->nodes[2].cpus = 0;
+	fleet->nodes[3].free_mib = UINT64_MAX;
+	fleet->vms[0].resident_mib = UINT64_MAX;
+	fleet->vms[0].memory_wait = fleet->nodes[1].memory_wait = UINT32_MAX;
+	CU_ASSERT_EQUAL(minutes(30), NEVER);
+}
+
+UNIT_MAIN("clusterd/core/balance/pressure", { "spike", test_spike }, { "lasting", test_lasting },
+	  { "risk", test_risk }, { "severe", test_severe },
+	  { "prone to spikes", test_prone_to_spikes }, { "boot", test_boot },
+	  { "many small", test_many_small }, { "no help", test_no_help },
+	  { "placement", test_placement }, { "cheaper one moves", test_cheaper_one_moves },
+	  { "own fault", test_own_fault }, { "memory", test_memory },
+	  { "memory of a VM", test_memory_of_vm }, { "absurd reports", test_absurd_reports })
