@@ -381,7 +381,7 @@ static void count_and_report(struct pass *pass, struct vm_sweep *sweep)
 
 	pass_count_usage(pass, sweep, now_ms);
 	pass_report_counters(pass, sweep);
-	if (!due)
+	if (!due && !usage_delta_is_urgent(&sweep->node))
 		return;
 	sweep->reported_ms = now_ms;
 	if (usage_delta_is_known(&sweep->node))

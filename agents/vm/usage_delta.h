@@ -12,12 +12,16 @@ struct usage_delta {
 	struct usage first, last;
 	uint64_t first_ms, last_ms;
 	uint32_t peak; /* thousandths of a processor, between two readings */
+	/* A node's readings in a row with strain (wire/strain.h): now, and one reading ago. */
+	uint32_t strained, strained_before;
 };
 
 /* If less was counted than before, it is another life: the tally is empty, and begins anew. */
 void usage_delta_add(struct usage_delta *delta, const struct usage *usage, uint64_t now_ms);
 /* There are two readings at least. */
 bool usage_delta_is_known(const struct usage_delta *delta);
+/* Has a node's strain just begun or ended, so that the report should not wait for its time? */
+bool usage_delta_is_urgent(const struct usage_delta *delta);
 /* From now on counts what comes. */
 void usage_delta_begin(struct usage_delta *delta);
 

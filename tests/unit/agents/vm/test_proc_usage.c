@@ -59,5 +59,24 @@ static void test_readings(void)
 	CU_ASSERT_EQUAL(guest.cpu_us, 7);
 }
 
+/* The first readings under strain are reported at once, and so is the one after its end. */
+static void test_urgent(void)
+{
+	for (int of_memory = 0; of_memory < 2; of_memory++) {
+		struct usage_delta delta = { 0 };
+		struct usage usage = { .cpus = 2 };
+
+		for (uint64_t i = 1; i < 40; i++) {
+			bool is_strained = i > 10 && i <= 30;
+
+			usage.cpu_us += is_strained && !of_memory ? 1900000 : 1890000;
+			usage.memory_wait_us += is_strained && of_memory ? 400000 : 390000;
+			usage_delta_add(&delta, &usage, i * 1000);
+			CU_ASSERT(usage_delta_is_urgent(&delta) ==
+				  ((i > 10 && i <= 22) || i == 31));
+		}
+	}
+}
+
 UNIT_MAIN("agents/vm/proc_usage", { "rates", test_rates }, { "another-life", test_another_life },
-	  { "readings", test_readings })
+	  { "readings", test_readings }, { "urgent", test_urgent })
