@@ -130,10 +130,14 @@ static void gather_uplinks(Wire__NodeFacts *facts)
 {
 	clear_names(&facts->linked_bridges, &facts->n_linked_bridges);
 	clear_names(&facts->unlinked_bridges, &facts->n_unlinked_bridges);
+	free(facts->bridge_mtus);
+	facts->bridge_mtus = mem_new_array(uint32_t, facts->n_bridges);
+	facts->n_bridge_mtus = facts->n_bridges;
 	for (size_t i = 0; i < facts->n_bridges; i++) {
 		const char *name = facts->bridges[i];
 		enum bridge_uplink uplink = bridge_uplink_read("/sys/class/net", name);
 
+		facts->bridge_mtus[i] = bridge_uplink_mtu("/sys/class/net", name);
 		if (uplink == UPLINK_UP)
 			facts_add_name(&facts->linked_bridges, &facts->n_linked_bridges, name);
 		if (uplink == UPLINK_DOWN)

@@ -298,13 +298,19 @@ static void lines_of_disks(struct table *table, const json_t *essence)
 			   *below ? ", based on " : "", below);
 	}
 	json_array_foreach(json_object_get(essence, "nics"), i, nic) {
-		_cleanup_(freep) char *vlan =
-			mem_printf(", VLAN %" JSON_INTEGER_FORMAT, field_number(nic, "vlan"));
+		_cleanup_(buf_free) struct buf more = { 0 };
 
+		if (field_number(nic, "vlan"))
+			buf_printf(&more, ", VLAN %d", (int)field_number(nic, "vlan"));
+		if (field_number(nic, "queues") > 1)
+			buf_printf(&more, ", %d queues", (int)field_number(nic, "queues"));
+		if (field_number(nic, "mtu"))
+			buf_printf(&more, ", MTU %d", (int)field_number(nic, "mtu"));
 		show_linef(table, "nic", "%s %s %s%s", field_text(nic, "mac"),
-			   field_text(nic, "kind"), field_text(nic, "source"),
-			   field_number(nic, "vlan") ? vlan : "");
+			   field_text(nic, "kind"), field_text(nic, "source"), buf_str(&more));
 	}
+	if (*field_text(essence, "pinned_cpus"))
+		show_linef(table, "pinned to", "host CPUs %s", field_text(essence, "pinned_cpus"));
 }
 
 static void line_of_boot_order(struct table *table, const char *xml)

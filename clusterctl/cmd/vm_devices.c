@@ -152,6 +152,8 @@ static void describe_nic(const struct hardware *hardware, json_t *nic)
 	json_object_set_new(nic, "link",
 			    json_string(settings.link == NIC_LINK_DOWN ? "down" : "up"));
 	set_number(nic, "rate_kbit", settings.rate_kbit);
+	set_number(nic, "queues", settings.queues ?: 1);
+	set_number(nic, "mtu", settings.mtu);
 }
 
 static void row_of_nic(struct table *table, const json_t *nic, void *context)
@@ -167,15 +169,18 @@ static void row_of_nic(struct table *table, const json_t *nic, void *context)
 	table_cell_toned(table, field_is(nic, "link", "down") ? TABLE_WARN : TABLE_PLAIN,
 			 field_text(nic, "link"));
 	table_cell(table, rate_kbit ? nic_rate_text(rate, rate_kbit) : "");
+	cell_number(table, field_number(nic, "queues"));
+	cell_number(table, field_number(nic, "mtu"));
 }
 
 int cmd_vm_nic_list(struct ctl *ctl, const struct cli_call *call)
 {
-	static const char *const columns[] = { "VM",   "MAC",  "MODEL", "ON",
-					       "VLAN", "LINK", "RATE",  NULL };
+	static const char *const columns[] = { "VM",   "MAC",  "MODEL",  "ON",  "VLAN",
+					       "LINK", "RATE", "QUEUES", "MTU", NULL };
 	static const struct device_list list = {
 		"nics", describe_nic,
-		{ .columns = columns, .right = 1 << 4 | 1 << 6, .row = row_of_nic, .undated = true,
+		{ .columns = columns, .right = 1 << 4 | 1 << 6 | 1 << 7 | 1 << 8,
+		  .row = row_of_nic, .undated = true,
 		  .empty = "No network cards; add one with clusterctl vm nic add." },
 	};
 

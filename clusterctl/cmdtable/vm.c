@@ -101,6 +101,8 @@ static const struct cli_key nic_set_keys[] = {
 	{ "vlan", "ID|none", "the card's VLAN on the bridge, 1 to 4094" },
 	{ "link", "up|down", "whether the virtual cable is plugged in" },
 	{ "rate", "RATE|none", "bandwidth limit in each direction, like 100Mbit" },
+	{ "queues", "N", "number of queue pairs of a virtio card, 1 to 64" },
+	{ "mtu", "BYTES|none", "MTU that a virtio card reports to the guest, like 9000" },
 	{ 0 },
 };
 
@@ -664,7 +666,9 @@ static const struct cli_command commands[] = {
 		.run = cmd_vm_nic_add,
 		.brief = "add a network card, even while the VM runs",
 		.help = "Adds a network card to a VM, connected to a bridge or a libvirt network "
-			"on the nodes. For a bridge, you can omit bridge= and give just its name.",
+			"on the nodes. For a bridge, you can omit bridge= and give just its name. "
+			"By default, a virtio card on a bridge gets one queue per vCPU, up to 4, "
+			"unless the VM has os=windows.",
 		.example = "  clusterctl vm nic add web1 bridge=br0 vlan=10",
 	},
 	{
@@ -677,7 +681,7 @@ static const struct cli_command commands[] = {
 		.brief = "change a network card, even while the VM runs",
 		.help = "Connects a network card to another bridge, network or VLAN, sets its link "
 			"up or down, or limits its bandwidth. The guest keeps the card and its MAC "
-			"address.",
+			"address. Changes to queues= and mtu= take effect at the VM's next start.",
 		.example = "  clusterctl vm nic set web1 bridge=br1 vlan=20\n"
 			   "  clusterctl vm nic set web1 52:54:00:12:34:56 link=down",
 	},

@@ -224,6 +224,7 @@ static bool take_definition(struct import *import, const char *directory,
 		if (spec->nics[i].unplugged)
 			domain_import_unplug_nic(foreign, i);
 		domain_import_set_vlan(foreign, spec->nics[i].mac, spec->nics[i].vlan);
+		domain_import_tune_nic(foreign, i, spec->nics[i].queues, spec->nics[i].mtu);
 	}
 	while (domain_import_stray_disk(foreign, &nowhere, &at, &disk)) {
 		_cleanup_(freep) char *target = mem_strdup(disk.target);
@@ -400,7 +401,8 @@ static void add_nics(struct guest *guest, const struct import_told *told)
 				told->bridges[i], told->described->nics[i].mac,
 				told->described->nics[i].model, told->described->nics[i].unplugged,
 				guest->import.bring ? told->described->nics[i].pci_slot : 0,
-				told->vlans[i]
+				told->vlans[i], told->described->nics[i].queues,
+				told->described->nics[i].mtu
 			};
 	guest->spec.nics = guest->nics;
 	guest->spec.nics_n = n;

@@ -275,10 +275,13 @@ static bool add_nic(struct import *import, struct hardware *hardware, const char
 		return false;
 	if (has_more)
 		make_mac(import, hardware, mac);
+	nic_settings_default(&settings, hardware, model, windows_is_asked(import->call));
 	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, model,
-							  has_more ? mac : NULL });
-	if (has_more)
-		domain_nic_change(hardware, mac, &settings, why, sizeof(why));
+							  has_more ? mac : NULL, settings.queues });
+	if (has_more && domain_nic_change(hardware, mac, &settings, why, sizeof(why)) < 0) {
+		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "--nic %s: %s", word, why);
+		return false;
+	}
 	return true;
 }
 

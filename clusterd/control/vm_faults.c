@@ -10,13 +10,88 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/follow.h"
+#include "clusterd/core/vm/mtu.h"
+#include "clusterd/core/vm/pins.h"
 #include "domain/boot_medium.h"
+#include "domain/pinned_cpus.h"
 #include "messages/judge.h"
+#include "messages/tuning.h"
 
 enum {
 	FAULTS_MAX = 20,
 	FOLLOWS_MS = 10000,	/* a VM that can follow its partner is on its way by then */
 };
+
+static void add_fault(json_t *list, const Wire__Vm *vm, const char *reason)
+{
+	if (json_array_size(list) < FAULTS_MAX)
+		json_array_append_new(list, json_pack("{s:s, s:o}", "name", vm->name, "reason",
+						      view_text(reason)));
+}
+
+/* ---------------------------------------------------------------- tuning */
+
+static bool guest_runs_on_owner(const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__RUN && !vm->parked && vm->essence &&
+	       plan_bit(vm->owner);
+}
+
+/* This and the next function return a sentence for free(), or NULL. */
+static char *fault_of_pins(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Vm *rival = guest_runs_on_owner(vm) ? pins_rival(state, vm, vm->owner) : NULL;
+	_cleanup_(freep) char *cpus = NULL;
+
+	if (!rival || rival->owner != vm->owner)
+		return NULL;
+	cpus = pinned_cpus_text(vm_in_force(vm), vm_in_force(rival));
+	return mem_printf(MSG_PINS_SHARED, vm->name, rival->name, cpus,
+			  node_name(state, vm->owner));
+}
+
+static char *fault_of_mtu(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Node *owner = guest_runs_on_owner(vm) ? state_node(state, vm->owner) : NULL;
+	const Wire__Nic *nic = owner ? mtu_too_large(vm_in_force(vm), owner) : NULL;
+
+	return nic ? mem_printf(MSG_MTU_TOO_LARGE, nic->mac, vm->name, nic->mtu, nic->source,
+				owner->name, mtu_of_bridge(nic, owner))
+		   : NULL;
+}
+
+/* Adds the VM's CPUs to those that are taken on its node, and returns whether one was taken. */
+static bool take_pinned_cpus(const Wire__Essence *runs, uint64_t taken[PINNED_WORDS])
+{
+	bool collides = false;
+
+	for (size_t i = 0; i < runs->n_pinned_cpus && i < PINNED_WORDS; i++) {
+		collides |= (taken[i] & runs->pinned_cpus[i]) != 0;
+		taken[i] |= runs->pinned_cpus[i];
+	}
+	return collides;
+}
+
+json_t *vm_faults_of_tuning(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	size_t n = derived_knows(view->source) ? state_count(state, WIRE__TABLE__TABLE_VM) : 0;
+	uint64_t taken[PLAN_NODES][PINNED_WORDS] = { 0 };
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < n && json_array_size(list) < FAULTS_MAX; i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+		bool collides = guest_runs_on_owner(vm) &&
+				take_pinned_cpus(vm_in_force(vm), taken[vm->owner - 1]);
+		_cleanup_(freep) char *reason = fault_of_mtu(state, vm);
+
+		if (!reason && collides)
+			reason = fault_of_pins(state, vm);
+		if (reason)
+			add_fault(list, vm, reason);
+	}
+	return list;
+}
 
 /* ---------------------------------------------------------------- files */
 
@@ -96,13 +171,6 @@ bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char 
 	if (by)
 		record_linef(ret_why, size, MSG_FILE_UNLISTED, by->name);
 	return by;
-}
-
-static void add_fault(json_t *list, const Wire__Vm *vm, const char *reason)
-{
-	if (json_array_size(list) < FAULTS_MAX)
-		json_array_append_new(list, json_pack("{s:s, s:o}", "name", vm->name, "reason",
-						      view_text(reason)));
 }
 
 json_t *vm_faults_of_files(const struct view *view)

@@ -15,5 +15,7 @@ bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char 
 /* Both are lists of {name, reason}. A CD image that the guest can do without is no problem. */
 json_t *vm_faults_of_files(const struct view *view);
 json_t *vm_faults_of_rules(const struct view *view);
+/* The same for running VMs that share pinned CPUs, or whose MTU is too large for their bridge. */
+json_t *vm_faults_of_tuning(const struct view *view);
 
 #endif

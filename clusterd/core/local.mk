@@ -186,6 +186,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/placement/place.h \
 	%D%/placement/projected.c \
 	%D%/placement/projected.h \
+	%D%/placement/tuning_warning.c \
+	%D%/placement/tuning_warning.h \
 	%D%/placement/usage.c \
 	%D%/placement/usage.h \
 	%D%/state/apply_context.h \
@@ -267,6 +269,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/leader_way_on.c \
 	%D%/vm/pending_disks.c \
 	%D%/vm/pending_disks.h \
+	%D%/vm/pins.c \
+	%D%/vm/pins.h \
 	%D%/vm/way_on.h \
 	%D%/vm/leader_migrate.c \
 	%D%/vm/leader_start_queue.c \
@@ -279,6 +283,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/migration_network.h \
 	%D%/vm/migration_queue.c \
 	%D%/vm/migration_queue.h \
+	%D%/vm/mtu.c \
+	%D%/vm/mtu.h \
 	%D%/vm/overdue_stop.c \
 	%D%/vm/overdue_stop.h \
 	%D%/vm/readiness.c \
@@ -370,6 +376,8 @@ tests_unit_clusterd_core_balance_test_thresholds_LDADD = tests/trace/libtrace.a 
 unit_tests += tests/unit/clusterd/core/vm/test_drain
 tests_unit_clusterd_core_vm_test_drain_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_passing_disks
+unit_tests += tests/unit/clusterd/core/vm/test_tuning
+tests_unit_clusterd_core_vm_test_tuning_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_pending_edit
 tests_unit_clusterd_core_vm_test_pending_edit_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_cluster_clock

@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/admission.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/place.h"
+#include "clusterd/core/placement/tuning_warning.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
@@ -207,6 +208,8 @@ static Wire__Essence *essence_in(const Wire__Command *command)
 		return command->vm_edit->essence;
 	case WIRE__COMMAND__BODY_VM_CHANGE:
 		return command->vm_change->essence;
+	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
+		return command->snapshot_ask->essence;
 	default:
 		return NULL;
 	}
@@ -381,6 +384,16 @@ static void say_emptied(const struct core *core, const Wire__Command *command, c
 		record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
 }
 
+static void say_tuning(struct core *core, const Wire__Command *command, char *why, size_t size)
+{
+	_cleanup_(buf_free) struct buf all = { 0 };
+
+	buf_append_str(&all, why);
+	tuning_warn(core->state, &core->loads, core->standing.ready_nodes, command, &all);
+	if (all.len > strlen(why))
+		record_linef(why, size < WIRE_TEXT_MAX ? size : WIRE_TEXT_MAX, "%s", buf_str(&all));
+}
+
 static Wire__Verdict *request_predict(struct core *core, const Wire__Command *command)
 {
 	Wire__Verdict *verdict = admission_predict(core->state, &core->loads,
@@ -397,6 +410,7 @@ static Wire__Verdict *request_predict(struct core *core, const Wire__Command *co
 				     command->snapshot_ask, why, sizeof(why));
 	say_followers(core, command, why, sizeof(why));
 	say_emptied(core, command, why, sizeof(why));
+	say_tuning(core, command, why, sizeof(why));
 	wire_set(&verdict->warning, why);
 	return verdict;
 }
@@ -411,6 +425,7 @@ static Wire__Verdict__Code request_admit(struct core *core, const Wire__Command 
 	if (!*why)
 		say_way_back(core, command, why, size);
 	say_followers(core, command, why, size);
+	say_tuning(core, command, why, size);
 	pending->warning = *why ? mem_strdup(why) : NULL;
 	return WIRE__VERDICT__CODE__OK;
 }

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "domain/hardware_read.h"
+#include "domain/tuning.h"
 #include "domain/xml_tree.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -196,6 +197,8 @@ static void keep_edited_essence(Wire__Essence *essence, const Wire__Essence *run
 	keep_text(&essence->emulator, running->emulator, joined->emulator);
 	keep_text(&essence->loader, running->loader, joined->loader);
 	keep_text(&essence->nvram_template, running->nvram_template, joined->nvram_template);
+	if (!tuning_equal(running, joined))
+		tuning_copy(essence, joined);
 	if (running->memory_now_mib != joined->memory_now_mib)
 		essence->memory_now_mib = joined->memory_now_mib;
 	if (running->vcpus_now != joined->vcpus_now)

@@ -482,6 +482,8 @@ void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic)
 	xmlNode *device = edit_insert_device(hardware, "interface");
 
 	dom_set_attr(device, "type", nic->kind);
+	if (nic->queues)
+		edit_set_number(dom_add_first(device, "driver"), "queues", nic->queues);
 	dom_set_attr(dom_add_first(device, "model"), "type", nic->model);
 	dom_set_attr(dom_add_first(device, "source"), nic->kind, nic->source);
 	if (nic->mac)

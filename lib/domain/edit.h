@@ -87,6 +87,7 @@ struct edit_nic {
 	const char *source;		/* its name */
 	const char *model;		/* virtio */
 	const char *mac;		/* NULL: domain_read() gives it one */
+	uint32_t queues;		/* 0: one */
 };
 void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic);
 

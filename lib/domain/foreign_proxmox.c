@@ -5,6 +5,8 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "domain/definition.h"
+#include "domain/device/nic.h"
 #include "domain/foreign_vm.h"
 #include "domain/key_value.h"
 
@@ -135,6 +137,29 @@ static const char *model_of(const char *name)
 	return "e1000";
 }
 
+/* mtu=1 stands for the MTU of the source host's bridge, which is not known here. */
+static void read_nic_tuning(const struct key_value *lines, const char *value,
+			    struct foreign_vm *ret)
+{
+	static const char *const keys[] = { "queues", "mtu" };
+	struct foreign_vm_nic *nic = &ret->nics[ret->nics_n - 1];
+	struct nic_settings settings = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+		_cleanup_(freep) char *text = key_value_part(lines, value, keys[i]);
+
+		if (*text && strcmp(text, "0") != 0 &&
+		    nic_settings_take(&settings, keys[i], text, why, sizeof(why)) < 0)
+			foreign_vm_say(ret,
+				       "%s=%.20s of its network card on %s is left out: set a "
+				       "value with clusterctl vm nic set",
+				       keys[i], text, nic->network);
+	}
+	nic->queues = settings.queues;
+	nic->mtu = settings.mtu;
+}
+
 /*
  * virtio=BC:24:11:2E:C5:B1,bridge=vmbr0,tag=10; by other tools also virtio,macaddr=BC:24:...
  * and model=virtio,macaddr=BC:24:...
@@ -161,6 +186,8 @@ static int read_nic(const struct key_value *lines, const char *value, struct for
 		ret->nics[ret->nics_n - 1].unplugged = key_value_is_on(down);
 	if (r == 0 && *tag)
 		ret->nics[ret->nics_n - 1].vlan = steal_ptr(tag);
+	if (r == 0 && strcmp(*told ? told : model, "virtio") == 0)
+		read_nic_tuning(lines, value, ret);
 	if (r == 0 && *trunks)
 		foreign_vm_say(ret,
 			       "its network card on %s gets all VLANs of the bridge, not only %s",

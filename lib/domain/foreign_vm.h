@@ -31,6 +31,7 @@ struct foreign_vm_nic {
 	const char *model;	/* that QEMU has as well; NULL: one of another hypervisor */
 	bool unplugged;		/* its cable is out */
 	unsigned pci_slot;	/* on the first bus, by which Linux names it; 0: not known */
+	uint32_t queues, mtu;	/* of a virtio card; 0: one queue, no MTU */
 };
 
 struct foreign_vm {

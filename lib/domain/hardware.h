@@ -11,7 +11,8 @@
  * Two essences are equal when their digests are. The digest leaves out backing chains,
  * which an inactive definition does not tell, files of other state, which depend on the volumes,
  * processor, emulator, the files of its firmware and the version of a machine type, which are
- * filled in at the start, and how much of its memory and vCPUs it has at the moment.
+ * filled in at the start, how much of its memory and vCPUs it has at the moment, and its tuning
+ * (tuning.h).
  */
 
 #include <stdbool.h>

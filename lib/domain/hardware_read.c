@@ -12,9 +12,11 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/cpu.h"
+#include "domain/device/nic_tuning.h"
 #include "domain/device/tpm.h"
 #include "domain/device/vlans.h"
 #include "domain/host_devices.h"
+#include "domain/pinned_cpus.h"
 #include "domain/volume_path.h"
 #include "domain/xml_tree.h"
 #include "wire/message.h"
@@ -221,6 +223,8 @@ static Wire__Nic *hardware_read_nic(const xmlNode *domain, const xmlNode *interf
 	/* libvirt's own choice on x86 when none is given. */
 	wire_set(&ret->model, or_else(dom_of(interface, "model", "type"), "rtl8139"));
 	ret->vlan = vlans_of_card(domain, mac);
+	ret->queues = nic_tuning_queues(interface);
+	ret->mtu = nic_tuning_mtu(interface);
 	return ret;
 }
 
@@ -362,6 +366,9 @@ static uint64_t essence_digest(const Wire__Essence *essence)
 	wire_set(&copy->nvram_template, "");
 	copy->digest = copy->memory_now_mib = 0;
 	copy->vcpus_now = 0;
+	for (size_t i = 0; i < copy->n_nics; i++)
+		copy->nics[i]->queues = copy->nics[i]->mtu = 0;
+	pinned_cpus_set(copy, NULL, 0);
 	wire_pack(&copy->base, &packed);
 	return digest_bytes(packed.data, packed.len);
 }
@@ -387,6 +394,7 @@ Wire__Essence *hardware_read_essence(const xmlNode *domain, const struct domain_
 	essence->vcpus = 1;
 	hardware_read_vcpus(domain, &essence->vcpus);
 	hardware_read_now(domain, essence);
+	pinned_cpus_read(domain, essence);
 	hardware_read_page_mib(domain, &essence->page_mib);
 	wire_set(&essence->virt_type, dom_attr(domain, "type"));
 	wire_set(&essence->machine, dom_of(dom_child(domain, "os"), "type", "machine"));

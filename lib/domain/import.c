@@ -10,6 +10,7 @@
 #include "domain/cpu.h"
 #include "domain/definition.h"
 #include "domain/device/genid.h"
+#include "domain/device/nic_tuning.h"
 #include "domain/device/vlans.h"
 #include "domain/disk_policy.h"
 #include "domain/host_devices.h"
@@ -265,6 +266,17 @@ void domain_import_set_mac(struct foreign *foreign, size_t at, const char *mac)
 void domain_import_set_vlan(struct foreign *foreign, const char *mac, uint32_t vlan)
 {
 	vlans_set(foreign->root, mac, vlan);
+}
+
+void domain_import_tune_nic(struct foreign *foreign, size_t at, uint32_t queues, uint32_t mtu)
+{
+	const struct nic_settings settings = { .has_queues = queues != 0, .queues = queues,
+					       .has_mtu = mtu != 0, .mtu = mtu };
+	xmlNode *nic = nic_at(foreign, at);
+	char why[DOMAIN_WHY_SIZE];
+
+	if (nic && nic_tuning_check(nic, &settings, why, sizeof(why)) == 0)
+		nic_tuning_set(nic, &settings);
 }
 
 void domain_import_unplug_nic(struct foreign *foreign, size_t at)

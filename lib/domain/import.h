@@ -60,6 +60,8 @@ void domain_import_set_nic(struct foreign *foreign, size_t at, const char *bridg
 /* "": the cluster gives it a new address, and it is in no VLAN. */
 void domain_import_set_mac(struct foreign *foreign, size_t at, const char *mac);
 void domain_import_set_vlan(struct foreign *foreign, const char *mac, uint32_t vlan);
+/* Sets those of the two values that are not 0, if the card can have them. */
+void domain_import_tune_nic(struct foreign *foreign, size_t at, uint32_t queues, uint32_t mtu);
 /* Pulls its cable. */
 void domain_import_unplug_nic(struct foreign *foreign, size_t at);
 

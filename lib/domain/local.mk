@@ -42,6 +42,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/medium.h \
 	%D%/device/nic.c \
 	%D%/device/nic.h \
+	%D%/device/nic_tuning.c \
+	%D%/device/nic_tuning.h \
 	%D%/device/tpm.c \
 	%D%/device/tpm.h \
 	%D%/device/vlans.c \
@@ -83,6 +85,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/key_value.h \
 	%D%/lifecycle.c \
 	%D%/lifecycle.h \
+	%D%/pinned_cpus.c \
+	%D%/pinned_cpus.h \
 	%D%/prerequisites.c \
 	%D%/prerequisites.h \
 	%D%/metadata.c \
@@ -103,6 +107,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/screen.h \
 	%D%/template.c \
 	%D%/template.h \
+	%D%/tuning.c \
+	%D%/tuning.h \
 	%D%/volume_path.c \
 	%D%/volume_path.h \
 	%D%/xml_tree.c \

@@ -198,6 +198,10 @@ static void put_nic(const struct vm_template *spec, const struct template_nic *n
 		xml_put_escaped(out, "      <mac address='", nic->mac, "'/>\n");
 	xml_put_escaped(out, "      <source bridge='", nic->bridge, "'/>\n");
 	buf_printf(out, "      <model type='%s'/>\n", nic->model ? nic->model : usual);
+	if (nic->queues)
+		buf_printf(out, "      <driver queues='%u'/>\n", (unsigned)nic->queues);
+	if (nic->mtu)
+		buf_printf(out, "      <mtu size='%u'/>\n", (unsigned)nic->mtu);
 	if (nic->unplugged)
 		buf_append_str(out, "      <link state='down'/>\n");
 	if (nic->pci_slot)

@@ -27,6 +27,7 @@ struct template_nic {
 	bool unplugged;			/* its cable is out */
 	unsigned pci_slot;		/* on the first bus; 0: libvirt chooses */
 	uint32_t vlan;			/* needs mac; 0: none */
+	uint32_t queues, mtu;		/* of a virtio card; 0: one queue, no MTU */
 };
 
 struct vm_template {

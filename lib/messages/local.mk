@@ -49,6 +49,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/soak.h \
 	%D%/stuck.def \
 	%D%/stuck.h \
+	%D%/tuning.def \
+	%D%/tuning.h \
 	%D%/vm.def \
 	%D%/vm.h \
 	%D%/volume.def \

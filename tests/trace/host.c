@@ -66,6 +66,7 @@ struct host {
 	bool slow_saves, slow_copies, no_volume, no_libvirt, closed, hung;
 	const char *unready;	/* the guest that does not answer */
 	const char *lacks;	/* what VMs may name, and it has not */
+	uint32_t bridge_mtu;	/* of its br0; 0: it has no bridge */
 	struct domain_here domains[DOMAINS];
 	struct waiting asks[ASKS];
 	struct host *peers[PEERS];
@@ -411,6 +412,7 @@ static void send_facts(struct host *host, const Wire__Watch *watch)
 	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
 	char *volumes[] = { (char *)"shared", (char *)BACKUPS_STORE };
 	char *lacks[] = { (char *)host->lacks };
+	char *bridges[] = { (char *)"br0" };
 	char *networks[] = { (char *)"default" };
 
 	facts.memory_mib = 4096;
@@ -425,6 +427,9 @@ static void send_facts(struct host *host, const Wire__Watch *watch)
 	facts.n_volumes = watch != NULL;
 	for (size_t i = 0; watch && i < watch->n_volumes; i++)
 		facts.n_volumes += strcmp(watch->volumes[i]->name, BACKUPS_STORE) == 0;
+	facts.bridges = bridges;
+	facts.bridge_mtus = &host->bridge_mtu;
+	facts.n_bridges = facts.n_bridge_mtus = host->bridge_mtu != 0;
 	facts.lacks = lacks;
 	facts.n_lacks = is_asked_for(watch, host->lacks);
 	news.body_case = WIRE__AGENT_NEWS__BODY_FACTS;
@@ -524,6 +529,14 @@ static void end_moves(struct host *host)
 			end(to, there, WIRE__VM_REPORT__CAUSE__INCOMING_LOST);
 		answer(host, waiting, exists(domain) ? CODE(FAILED) : CODE(OK), "libvirtd ended");
 	}
+}
+
+void host_set_bridge(struct host *host, uint32_t mtu)
+{
+	const Wire__Watch all = WIRE__WATCH__INIT;
+
+	host->bridge_mtu = mtu;
+	send_facts(host, &all);
 }
 
 void host_close_libvirt(struct host *host, bool yes)

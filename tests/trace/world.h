@@ -87,6 +87,8 @@ void world_start_agent(struct world *world, unsigned node);
 void world_lack_libvirt(struct world *world, unsigned node, bool yes);
 /* Its libvirtd is told to end, answers nobody, but first ends its moves; or another is there. */
 void world_close_libvirt(struct world *world, unsigned node, bool yes);
+/* The node gets a bridge br0 with that MTU. */
+void world_set_bridge(struct world *world, unsigned node, uint32_t mtu);
 /* It answers nobody and does nothing; or it does again. */
 void world_hang_libvirt(struct world *world, unsigned node, bool yes);
 /* It does not have what VMs name so; NULL: it has all. Told with its next Watch. */

@@ -125,6 +125,11 @@ void world_lack_libvirt(struct world *world, unsigned node, bool yes)
 	host_lack_libvirt(world->machines[node].host, yes);
 }
 
+void world_set_bridge(struct world *world, unsigned node, uint32_t mtu)
+{
+	host_set_bridge(world->machines[node].host, mtu);
+}
+
 void world_close_libvirt(struct world *world, unsigned node, bool yes)
 {
 	host_close_libvirt(world->machines[node].host, yes);

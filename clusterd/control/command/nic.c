@@ -9,7 +9,9 @@
 #include "base/text.h"
 #include "clusterd/core/vm/identity.h"
 #include "domain/device/nic.h"
+#include "domain/tuning.h"
 #include "messages/cluster.h"
+#include "messages/tuning.h"
 #include "messages/vm.h"
 
 #define NIC WIRE__DOM_CHANGE__KIND__NIC
@@ -72,6 +74,16 @@ static int take_nic_settings(struct command_builder *builder, struct nic_setting
 	return 0;
 }
 
+static bool nic_is_tuned(const struct nic_settings *wanted)
+{
+	return wanted->has_queues || wanted->has_mtu;
+}
+
+static bool nic_has_live_settings(const struct nic_settings *wanted)
+{
+	return wanted->kind || wanted->has_vlan || wanted->has_rate || wanted->link;
+}
+
 static int nic_change_definition(struct hardware_change *changing, const char *mac,
 				 const struct nic_settings *wanted)
 {
@@ -112,6 +124,12 @@ static void nic_settings_text(const struct nic_settings *wanted, struct buf *out
 		buf_printf(out, " link=%s", wanted->link == NIC_LINK_DOWN ? "down" : "up");
 	if (wanted->has_rate)
 		buf_printf(out, " rate=%s", nic_rate_text(rate, wanted->rate_kbit));
+	if (wanted->has_queues)
+		buf_printf(out, " queues=%" PRIu32, wanted->queues ?: 1);
+	if (wanted->has_mtu && wanted->mtu)
+		buf_printf(out, " mtu=%" PRIu32, wanted->mtu);
+	if (wanted->has_mtu && !wanted->mtu)
+		buf_append_str(out, " mtu=none");
 }
 
 static void nic_say_settings(struct hardware_change *changing, const char *mac,
@@ -168,7 +186,7 @@ static void nic_order_arrival(struct hardware_change *changing, const char *mac,
 int command_nic_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "bridge", "network", "vlan", "link", "rate",
-					    "model", "mac", "next_start", NULL };
+					    "queues", "mtu", "model", "mac", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	char free_mac[DOMAIN_MAC_SIZE];
 	struct nic_settings wanted;
@@ -180,13 +198,16 @@ int command_nic_add(struct command_builder *builder)
 	if (error)
 		return error;
 	domain_edit_add_nic(changing.hardware, &nic);
-	if (wanted.has_vlan || wanted.has_rate || wanted.link)
+	if (wanted.has_vlan || wanted.has_rate || wanted.link || nic_is_tuned(&wanted))
 		nic_say_settings(&changing, nic.mac, &wanted);
 	else
 		buf_printf(&changing.text,
 			   hardware_change_waits(&changing) ? MSG_VM_NIC_ADDED_NEXT
 							    : MSG_VM_NIC_ADDED,
 			   nic.mac, nic.kind, nic.source);
+	if (command_has_feature(builder, FEATURE_TUNING))
+		nic_settings_default(&wanted, changing.hardware, nic.model,
+				     changing.vm->is_windows);
 	error = nic_change_definition(&changing, nic.mac, &wanted);
 	if (!error)
 		error = hardware_change_plug(&changing, NIC, nic.mac);
@@ -227,10 +248,27 @@ static void nic_order_change(Wire__DomChange *how, const struct nic_settings *wa
 	nic_order_settings(how, &ordered);
 }
 
+/* QEMU fixes the queues and the MTU when it creates a card. */
+static int nic_defer_tuning(struct hardware_change *changing, const char *mac,
+			    const struct nic_settings *wanted)
+{
+	const Wire__Nic *runs = tuning_card(changing->runs, mac);
+	int error = command_need_feature(changing->builder, FEATURE_TUNING);
+
+	if (error || !runs || changing->change->waits ||
+	    ((!wanted->has_queues || wanted->queues == runs->queues) &&
+	     (!wanted->has_mtu || wanted->mtu == runs->mtu)))
+		return error;
+	if (nic_has_live_settings(wanted))
+		return REFUSE(changing->builder, "invalid", MSG_VM_NIC_ONLY_NEXT);
+	changing->change->waits = true;
+	return 0;
+}
+
 int command_nic_set(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "mac", "bridge", "network", "vlan", "link",
-					    "rate", "next_start", NULL };
+					    "rate", "queues", "mtu", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	struct nic_settings wanted, defined;
 	const char *mac = NULL;
@@ -241,9 +279,9 @@ int command_nic_set(struct command_builder *builder)
 		error = command_need_feature(builder, FEATURE_DEVICE_SETTINGS);
 	if (!error)
 		error = take_nic_settings(builder, &wanted);
-	if (!error && !wanted.kind && !wanted.has_vlan && !wanted.has_rate && !wanted.link)
+	if (!error && !nic_has_live_settings(&wanted) && !nic_is_tuned(&wanted))
 		error = REFUSE(builder, "invalid", MSG_VM_DEVICE_NO_SETTING,
-			       "bridge, network, vlan, link, rate");
+			       "bridge, network, vlan, link, rate, queues, mtu");
 	/* Nothing would show that they wait, and the next change of the guest would drop them. */
 	if (!error && hardware_change_waits(&changing) && (wanted.has_rate || wanted.link))
 		error = REFUSE(builder, "invalid", MSG_VM_NIC_NOT_NEXT);
@@ -251,6 +289,8 @@ int command_nic_set(struct command_builder *builder)
 		error = take_card(&changing, &mac);
 	if (!error)
 		error = nic_change_definition(&changing, mac, &wanted);
+	if (!error && nic_is_tuned(&wanted))
+		error = nic_defer_tuning(&changing, mac, &wanted);
 	if (error)
 		return error;
 	/* The card itself waits for the next start. */

@@ -239,6 +239,7 @@ static const struct view_field facts_fields[] = {
 	{ "no_key", BOOLEAN, "the node has no key file, so it cannot decrypt secrets" },
 	{ "volumes", TEXTS, "the volumes whose directory exists on the node" },
 	{ "bridges", TEXTS, "its bridges" },
+	{ "bridge_mtus", NUMBERS, "the MTU that each of `bridges` supports; 0: unknown" },
 	{ "vlan_bridges", TEXTS, "the bridges that filter VLANs" },
 	{ "linked_bridges", TEXTS, "the bridges with an uplink that has a carrier" },
 	{ "unlinked_bridges", TEXTS, "the bridges whose uplinks have all lost their carrier" },

@@ -520,6 +520,9 @@ static const struct view_field status_fields[] = {
 	{ "rule_problems", OBJECTS,
 	  "one VM for each violated `apart` or `together` rule, at most 20",
 	  vm_faults_of_rules, &unprotected_table },
+	{ "tuning_problems", OBJECTS,
+	  "VMs that share pinned CPUs, or whose MTU is too large for their bridge, at most 20",
+	  vm_faults_of_tuning, &unprotected_table },
 	{ "stuck", OBJECTS, "VMs, nodes and volumes on which work has stalled, at most 20",
 	  status_stuck, &unprotected_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
@@ -564,7 +567,7 @@ static const struct view_field watched_fields[] = {
 	{ "room" }, { "cluster_backup" }, { "overdue_backups" }, { "site_problems" },
 	{ "stalled_disks" },
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
-	{ "file_problems" }, { "rule_problems" }, { "stuck" },
+	{ "file_problems" }, { "rule_problems" }, { "tuning_problems" }, { "stuck" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

@@ -20,6 +20,8 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/hardware.h"
+#include "domain/pinned_cpus.h"
+#include "domain/tuning.h"
 #include "messages/disk_move.h"
 #include "messages/snapshot.h"
 
@@ -239,15 +241,29 @@ static const struct view_field disk_fields[] = {
 };
 static const struct view_table disk_table = { "Disk", &wire__disk__descriptor, disk_fields };
 
+static json_t *view_nic_queues(const struct view *view)
+{
+	return json_integer(((const Wire__Nic *)view->record)->queues ?: 1);
+}
+
 static const struct view_field nic_fields[] = {
 	{ "kind", TEXT, "`bridge`, `network`, `user`, …" },
 	{ "source", TEXT, "the name of the bridge or network" },
 	{ "mac", TEXT, "its MAC address" },
 	{ "model", TEXT, "its model, such as `virtio`" },
 	{ "vlan", NUMBER, "its VLAN on that bridge; 0: none" },
+	{ "queues", NUMBER, "its queue pairs; always 1 below feature level 3", view_nic_queues },
+	{ "mtu", NUMBER, "its MTU; 0: none is set, or the feature level is below 3" },
 	{ 0 },
 };
 static const struct view_table nic_table = { "Network card", &wire__nic__descriptor, nic_fields };
+
+static json_t *view_pinned_cpus(const struct view *view)
+{
+	_cleanup_(freep) char *cpus = pinned_cpus_text(view->record, view->record);
+
+	return view_text(cpus);
+}
 
 static const struct view_field essence_fields[] = {
 	{ "memory_mib", NUMBER, "its maximum memory" },
@@ -255,6 +271,8 @@ static const struct view_field essence_fields[] = {
 	{ "page_mib", NUMBER, "the size of the huge pages that it needs; 0: none" },
 	{ "vcpus", NUMBER, "its maximum number of vCPUs" },
 	{ "vcpus_now", NUMBER, "its initial or current number of vCPUs; 0: the maximum" },
+	{ "pinned_cpus", TEXT, "the host CPUs to which its vCPUs are pinned, such as `2-3,8`",
+	  view_pinned_cpus },
 	{ "disks", OBJECTS, "its disks", .of = &disk_table },
 	{ "nics", OBJECTS, "its network cards", .of = &nic_table },
 	{ "devices", TEXTS, "its other devices, a line for each" },
@@ -267,7 +285,7 @@ static const struct view_field essence_fields[] = {
 	{ "local_state", TEXTS,
 	  "files with firmware variables or TPM state that exist on only one node" },
 	{ "state", TEXTS, "files with firmware variables or TPM state on volumes" },
-	{ "digest", ID, "a digest that changes whenever one of these fields does" },
+	{ "digest", ID, "a digest of the hardware; it does not cover queues, MTUs or pinning" },
 	{ 0 },
 };
 static const struct view_table essence_table = { "Hardware", &wire__essence__descriptor,
@@ -315,10 +333,14 @@ static json_t *view_vm_pending(const struct view *view)
 {
 	const Wire__Vm *vm = view->record;
 	char text[DIFFERENCE_SIZE] = "";
+	_cleanup_(buf_free) struct buf all = { 0 };
 
-	if (vm->pending_restart && vm->live && vm->essence)
+	if (vm->pending_restart && vm->live && vm->essence) {
 		domain_essence_diff(vm->live, vm->essence, text, sizeof(text));
-	return view_text(text);
+		buf_append_str(&all, text);
+		tuning_diff(vm->live, vm->essence, &all);
+	}
+	return view_text(buf_str(&all));
 }
 
 static json_t *view_vm_change(const struct view *view)

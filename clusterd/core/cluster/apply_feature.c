@@ -8,7 +8,9 @@
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "domain/tuning.h"
 #include "messages/cluster.h"
+#include "wire/limits.h"
 
 bool apply_has(const struct apply *apply, uint32_t feature)
 {
@@ -90,6 +92,30 @@ static void tell_left_behind(struct apply *apply, const Wire__FeatureRaise *rais
 	}
 }
 
+/*
+ * Below FEATURE_TUNING only the definitions have the tuning. A running guest is assumed to have
+ * that of its definition.
+ */
+static void learn_tuning(struct apply *apply)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *stored = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		Wire__Vm *vm;
+
+		if (!stored->essence || !tuning_may_be_in(stored->xml))
+			continue;
+		vm = record_copy(&stored->base);
+		tuning_fill(vm->essence, vm->xml);
+		if (vm->live)
+			tuning_copy(vm->live, vm->essence);
+		if (vm->change && vm->change->essence)
+			tuning_fill(vm->change->essence, vm->change->xml);
+		if (protobuf_c_message_get_packed_size(&vm->base) <= WIRE_RECORD_MAX)
+			apply_put(apply, vm);
+		record_free(vm);
+	}
+}
+
 void apply_feature_raise(struct apply *apply)
 {
 	const Wire__FeatureRaise *raise = apply->command->feature_raise;
@@ -113,5 +139,7 @@ void apply_feature_raise(struct apply *apply)
 	apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "cluster", MSG_CLUSTER_LEVEL_RAISED,
 		    level, raise->level, apply->command->who);
 	tell_left_behind(apply, raise);
+	if (level < FEATURE_TUNING && apply_has(apply, FEATURE_TUNING))
+		learn_tuning(apply);
 	apply_backups_halted(apply);
 }

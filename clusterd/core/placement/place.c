@@ -17,6 +17,7 @@
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "clusterd/core/vm/mtu.h"
 #include "clusterd/core/vm/uplink.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
@@ -24,11 +25,13 @@
 #include "messages/carry.h"
 #include "messages/cluster.h"
 #include "messages/judge.h"
+#include "messages/tuning.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "placement/explain.h"
 #include "placement/place.h"
 #include "wire/limits.h"
+#include "wire/vm_action.h"
 
 enum { CANDIDATES_FROM = 100 };		/* pairs of a VM and a node */
 
@@ -277,6 +280,15 @@ static const char *uplink_reason(const struct state *state, const Wire__Vm *vm,
 	return room;
 }
 
+static const char *mtu_reason(const Wire__Nic *nic, const Wire__Node *node, char *room, size_t size)
+{
+	if (!nic)
+		return NULL;
+	snprintf(room, size, MSG_PLACE_SMALL_MTU, mtu_of_bridge(nic, node), nic->source, nic->mac,
+		 nic->mtu);
+	return room;
+}
+
 const char *place_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			  const Wire__Node *node, char *room, size_t size)
 {
@@ -297,7 +309,8 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 	if (!why)
 		why = tied_reason(vm, runs, node, room, size);
 	if (!why && vm->phase == WIRE__VM__PHASE__RUN)
-		why = uplink_reason(state, vm, node, room, size);
+		why = uplink_reason(state, vm, node, room, size)
+			      ?: mtu_reason(mtu_lost_by_move(state, vm, node), node, room, size);
 	if (!why)
 		why = cpu_move_blocked(state, vm, node, room, size);
 	return why ? why : needed_files_against(state, vm, NEEDED_TO_GO_ON, node, room, size);
@@ -602,6 +615,8 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 		wanted[i] = at;
 		layout.vms[wanted[i]].starts =
 			best_of(mask, avoid, quarantine | uplink_lost_nodes(state, vms[i]));
+		layout.vms[at].starts =
+			best_of(layout.vms[at].starts, 0, mtu_small_nodes(state, vms[i]));
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;
 		/* The last try is kept for another node: after that it would be given up. */
 		if (vms[i]->tries + 1 >= tries)
@@ -668,6 +683,8 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 		leaving[i] = node_usage_at(&layout, evacuees[i].vm->id);
 		layout.vms[leaving[i]].moves = best_of(mask, evacuees[i].avoided,
 						       uplink_lost_nodes(state, evacuees[i].vm));
+		layout.vms[leaving[i]].moves = best_of(layout.vms[leaving[i]].moves, 0,
+						       mtu_small_nodes(state, evacuees[i].vm));
 		if (evacuees[i].stay)
 			prefer_node(&layout.vms[leaving[i]], evacuees[i].stay);
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)
@@ -850,6 +867,9 @@ bool place_changes(const struct state *state, const struct loads *loads, uint64_
 	next.live = NULL;
 	if (change->how && owner->facts)
 		lacks = newly_missing(state, vm, next.essence, owner->facts, room, sizeof(room));
+	if (change->how && !lacks && !vm_action_discards_edit(change->how))
+		lacks = mtu_reason(mtu_newly_too_large(vm->essence, next.essence, owner), owner,
+				   room, sizeof(room));
 	if (lacks) {
 		snprintf(ret_why, size, MSG_PLACE_CHANGE_LACKS, owner->name, vm->name, lacks);
 		return false;

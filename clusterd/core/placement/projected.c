@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/mtu.h"
 #include "placement/place.h"
 
 /* For VMs that are yet to start: after a cold start these are many, and no plan is made here. */
@@ -69,6 +70,28 @@ static void start_rest(struct projected_usage *projected, const struct state *st
 	free(vms);
 }
 
+/* As in place_vms(), a VM takes a node with too small an MTU only if it fits nowhere else. */
+static void start_by_mtu(struct projected_usage *projected, const struct state *state)
+{
+	size_t n = projected->layout.cluster.vms_n;
+	uint64_t *small = mem_new_array(uint64_t, n), any = 0;
+	struct plan_vm *vms = projected->layout.vms;
+
+	for (size_t v = 0; v < n; v++) {
+		if (vms[v].on || !vms[v].starts)
+			continue;
+		small[v] = vms[v].starts &
+			   mtu_small_nodes(state, state_at(state, WIRE__TABLE__TABLE_VM, v));
+		vms[v].starts &= ~small[v];
+		any |= small[v];
+	}
+	if (any)
+		start_rest(projected, state);
+	for (size_t v = 0; v < n; v++)
+		vms[v].starts |= small[v];
+	free(small);
+}
+
 /*
  * All are where they will be. If a node dies its VMs start anew, with what they were given since:
  * that is to be had.
@@ -112,6 +135,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 			node_usage_check_devices(&ret->layout, state, vm);
 	}
 	ret->assignment = assignment_new(&ret->layout.cluster);
+	start_by_mtu(ret, state);
 	start_rest(ret, state);
 	if (any_waits_for_restart(state))
 		project_restarts(ret, state, loads);

@@ -90,6 +90,7 @@ enum feature {
 	FEATURE_HALT_ENDS_BACKUP = 3,	/* a backup does not await its merge in a stopped cluster */
 	FEATURE_HALT_ADDS_AT_ONCE = 3,	/* nor does the adding of a VM await its start */
 	FEATURE_DOWN_ENDS_BACKUP = 3,	/* a backup does not await the merge of a VM that is down */
+	FEATURE_TUNING = 3,		/* records have queues, MTUs and pinned CPUs */
 	FEATURE_JOBS = 3,		/* long commands of clusterctl are operations */
 	FEATURE_ARBITER = 3,		/* migrations have causes, and optional ones give way */
 	FEATURE_WAIT_LIMITS = 3,	/* a VM has its own limits for waiting */

@@ -22,6 +22,7 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "domain/hardware.h"
+#include "domain/tuning.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -466,7 +467,8 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 	if (off && !bare_vm_waits(vm))
 		record_text(&vm->detail, "");
 	take_edited_disks(apply, vm, xml, essence);
-	vm->pending_restart = !off && essence->digest != (vm->live ? vm->live->digest : 0);
+	vm->pending_restart = !off && (essence->digest != (vm->live ? vm->live->digest : 0) ||
+				       (vm->live && !tuning_equal(vm->live, essence)));
 	if (!vm->pending_restart)
 		record_message((ProtobufCMessage **)&vm->live, NULL);
 }
@@ -662,7 +664,9 @@ void apply_vm_runs_as(struct apply *apply, Wire__Vm *vm, const Wire__VmLive *liv
 			apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm,
 				       MSG_VM_CHANGE_ADOPTED, live->difference);
 	} else {
-		bool differs = live->live && live->live->digest != vm->essence->digest;
+		bool differs = live->live &&
+			       (live->live->digest != vm->essence->digest ||
+				(vm->pending_restart && !tuning_equal(live->live, vm->essence)));
 
 		if (live->live && !differs)
 			learn_chains(apply, vm, live->live);

@@ -15,6 +15,7 @@
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/pending_disks.h"
 #include "domain/hardware.h"
+#include "domain/tuning.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -195,7 +196,7 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 		       change->text, op ? op->reason : "");
 	text = mem_printf(MSG_VM_HARDWARE_CHANGED, vm->name, change->text);
 	/* The VM may have waited for a restart to get what it now runs with. */
-	if (live && live->digest == vm->essence->digest)
+	if (live && live->digest == vm->essence->digest && tuning_equal(live, vm->essence))
 		vm->pending_restart = false;
 	if (report->live && !discards)
 		apply_vm_runs_as(apply, vm, report->live);

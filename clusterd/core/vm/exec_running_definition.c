@@ -7,6 +7,7 @@
 #include "domain/adoption.h"
 #include "domain/device/boot_order.h"
 #include "domain/hardware.h"
+#include "domain/tuning.h"
 #include "migrate/cpu_features.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -46,6 +47,9 @@ void exec_adopt(const struct vm_context *context, const char *stored, const Wire
 	ret->essence = wire_dup(&local->live->base);
 	if (local->agreed_xml && local->agreed_generation == context->vm->generation)
 		joined = domain_adopt(&adoption, ret->essence);
+	/* Apply compares this with the stored tuning to see whether the edit is still pending. */
+	if (context->vm->pending_restart)
+		tuning_copy(ret->essence, local->live);
 	kept = domain_boot_order_kept(joined ?: local->live_xml, stored);
 	ret->xml = mem_strdup(kept && strlen(kept) <= WIRE_XML_MAX ? kept
 								   : joined ?: local->live_xml);

@@ -34,13 +34,16 @@ function form(values, nics) {
     field(values, "start", { title: "Start it now", type: "checkbox" })),
   folded("More options",
     field(values, "vlan", { example: "none" }),
+    field(values, "mtu", { example: "none" }),
+    field(values, "queues", { title: "Network queues", example: "automatic" }),
     field(values, "set", { title: "Settings", example: "priority=high", help: "one per line", rows: 2 }))];
 }
 
-function task({ name, os, memory, cpus, size, volume, cdrom, nic, vlan, firmware, set, start }) {
+function task({ name, os, memory, cpus, size, volume, cdrom, nic, vlan, mtu, queues, firmware, set, start }) {
   if (!name?.trim()) return "Give the VM a name.";
+  const settings = Object.entries({ vlan, mtu, queues }).filter(([, value]) => value).map(pair => pair.join("="));
   const options = { os, memory: withUnit(memory), cpus, disk: `${volume}:${withUnit(size)}`, cdrom, firmware,
-    nic: nic && vlan ? `${nic},vlan=${vlan}` : nic };
+    nic: nic && [nic, ...settings].join(",") };
   return commandTask("vm add", [...Object.entries(options).filter(([, value]) => value).map(([key, value]) => `--${key}=${value}`),
     ...lines(set).map(line => `--set=${line}`), ...start ? [] : ["--stopped"]], [name.trim()]);
 }

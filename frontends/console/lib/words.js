@@ -11,7 +11,7 @@ export const sum = (items, value) => items.reduce((total, item) => total + value
 /** "stop_timeout" becomes "Stop timeout". */
 export const label = name =>
   capital(name.toLowerCase().replace(/[-_]/g, " ").replaceAll("|", " or "))
-    .replace(/\b(vm|cpu|mac|vlan|os|ha|id|url|iops|lun)(?=s?\b)/gi, word => word.toUpperCase());
+    .replace(/\b(vm|cpu|mac|vlan|mtu|os|ha|id|url|iops|lun)(?=s?\b)/gi, word => word.toUpperCase());
 
 export function bytes(n) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];

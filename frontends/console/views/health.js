@@ -11,7 +11,7 @@ function placeOf({ key, subjects }) {
   const [kind, name] = key.split(" ");
   const hasDied = node => node.state === "lost" || (node.state === "off" && !node.drained);
   if (kind === "node" && model.nodes.some(node => node.name === name && hasDied(node))) return path("incidents");
-  if (["file", "rule"].includes(kind)) return path("vms", name);
+  if (["file", "rule", "tuning"].includes(kind)) return path("vms", name);
   if (name && ["node", "volume", "vm"].includes(kind)) return path(`${kind}s`, name);
   if (kind === "vms-unprotected" && fenceWarning(model.vms.find(vm => vm.name === subjects[0])?.owner_name)) return path("nodes");
   if (kind.startsWith("vms")) return subjects.length === 1 ? path("vms", subjects[0]) : path("vms");

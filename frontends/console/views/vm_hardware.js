@@ -42,8 +42,8 @@ function disks({ name, essence }) {
 
 const cards = ({ name, essence }) => card("Network cards", action("Add network card", "vm nic add", [name]), table(essence.nics, {
   Address: nic => nic.mac,
-  Network: nic => [`${nic.kind} ${nic.source}`, nic.vlan > 0 && `, VLAN ${nic.vlan}`],
-  Model: nic => nic.model,
+  Network: nic => [`${nic.kind} ${nic.source}`, nic.vlan > 0 && `, VLAN ${nic.vlan}`, nic.mtu > 0 && `, MTU ${nic.mtu}`],
+  Model: nic => [nic.model, nic.queues > 1 && `, ${nic.queues} queues`],
   Actions: nic => [action("Change", "vm nic set", [name], { values: { "mac=": nic.mac } }),
     action("Remove", "vm nic remove", [name, nic.mac])],
 }));

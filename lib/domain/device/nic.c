@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "domain/device/nic.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,17 +9,24 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "domain/device/nic_tuning.h"
 #include "domain/device/vlans.h"
 #include "domain/edit_private.h"
+#include "domain/hardware_read.h"
 
 #define NIC WIRE__DOM_CHANGE__KIND__NIC
 
 enum {
 	RATE_MIN_KBIT = 8,		/* libvirt counts in 1000 bytes a second */
 	RATE_MAX_KBIT = 25000000,	/* libvirt's burst is a second's worth, in 32 bits */
+	QUEUES_MAX = 64,
+	QUEUES_DEFAULT_MAX = 4,		/* each costs a thread on the node, and guest memory */
+	MTU_MIN = 576,			/* every IPv4 host must accept this much */
+	MTU_MAX = 65520,		/* a tap has 16 bits for the frame with its header */
 };
 
-const char *const nic_keys[] = { "bridge", "network", "vlan", "link", "rate", NULL };
+const char *const nic_keys[] = { "bridge", "network", "vlan", "link", "rate", "queues", "mtu",
+				 NULL };
 
 static const struct {
 	const char *name;
@@ -138,6 +146,35 @@ static int nic_take_rate(struct nic_settings *settings, const char *value, char 
 	return 0;
 }
 
+static int nic_take_queues(struct nic_settings *settings, const char *value, char *ret_why,
+			   size_t why_size)
+{
+	uint64_t queues;
+
+	if (text_parse_uint(value, 1, QUEUES_MAX, &queues) < 0)
+		return edit_refuse(ret_why, why_size,
+				   "queues must be a number from 1 to %d, not '%.40s'", QUEUES_MAX,
+				   value);
+	settings->has_queues = true;
+	settings->queues = queues > 1 ? (uint32_t)queues : 0;
+	return 0;
+}
+
+static int nic_take_mtu(struct nic_settings *settings, const char *value, char *ret_why,
+			size_t why_size)
+{
+	uint64_t mtu = 0;
+
+	if (!nic_means_none(value) && text_parse_uint(value, MTU_MIN, MTU_MAX, &mtu) < 0)
+		return edit_refuse(ret_why, why_size,
+				   "mtu must be a number from %d to %d (such as 9000) or none, not "
+				   "'%.40s'",
+				   MTU_MIN, MTU_MAX, value);
+	settings->has_mtu = true;
+	settings->mtu = (uint32_t)mtu;
+	return 0;
+}
+
 int nic_settings_take(struct nic_settings *settings, const char *key, const char *value,
 		      char *ret_why, size_t why_size)
 {
@@ -151,13 +188,34 @@ int nic_settings_take(struct nic_settings *settings, const char *key, const char
 		return nic_take_link(settings, value, ret_why, why_size);
 	if (strcmp(key, "rate") == 0)
 		return nic_take_rate(settings, value, ret_why, why_size);
+	if (strcmp(key, "queues") == 0)
+		return nic_take_queues(settings, value, ret_why, why_size);
+	if (strcmp(key, "mtu") == 0)
+		return nic_take_mtu(settings, value, ret_why, why_size);
 	return edit_refuse(ret_why, why_size,
 			   "a network card has no setting '%.40s'; the settings are bridge, "
-			   "network, vlan, link and rate",
+			   "network, vlan, link, rate, queues and mtu",
 			   key);
 }
 
 /* ---------------------------------------------------------------- in a definition */
+
+/*
+ * A libvirt network may hand out devices that have no queues. Windows keeps one queue, because no
+ * test runs its driver.
+ */
+void nic_settings_default(struct nic_settings *settings, const struct hardware *hardware,
+			  const char *model, bool is_windows)
+{
+	uint32_t vcpus = 1;
+
+	hardware_read_vcpus(hardware->root, &vcpus);
+	if (settings->has_queues || vcpus < 2 || is_windows || strcmp(model, "virtio") != 0 ||
+	    strcmp(settings->kind, "bridge") != 0)
+		return;
+	settings->has_queues = true;
+	settings->queues = vcpus < QUEUES_DEFAULT_MAX ? vcpus : QUEUES_DEFAULT_MAX;
+}
 
 /* The lower limit of the two directions. */
 static uint64_t nic_rate_kbit(const xmlNode *interface)
@@ -193,6 +251,8 @@ bool domain_nic_read(const struct hardware *hardware, const char *mac, struct ni
 		.has_rate = true,
 		.vlan = vlans_of_card(hardware->root, mac),
 		.rate_kbit = nic_rate_kbit(interface),
+		.queues = nic_tuning_queues(interface),
+		.mtu = nic_tuning_mtu(interface),
 		.link = dom_attr_is(dom_child(interface, "link"), "state", "down") ? NIC_LINK_DOWN
 										   : NIC_LINK_UP,
 	};
@@ -239,6 +299,10 @@ int domain_nic_change(struct hardware *hardware, const char *mac,
 				   "the network card %s has a libvirt <vlan> element: change or "
 				   "remove that with clusterctl vm edit",
 				   mac);
+	if ((settings->has_queues || settings->has_mtu) &&
+	    nic_tuning_check(interface, settings, ret_why, why_size) < 0)
+		return -EINVAL;
+	nic_tuning_set(interface, settings);
 	if (settings->kind)
 		nic_set_source(interface, settings->kind, settings->source);
 	if (settings->has_rate)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The settings of a network card: what it is connected to, its VLAN, its link and its limit. */
+/* The settings of a network card: what it is connected to, its VLAN, link, limit and tuning. */
 #ifndef DOMAIN_DEVICE_NIC_H
 #define DOMAIN_DEVICE_NIC_H
 
@@ -14,20 +14,29 @@ struct nic_settings {
 	uint32_t vlan;			/* 0: none */
 	uint64_t rate_kbit;		/* in each direction; 0: no limit */
 	enum nic_link link;
+	bool has_queues, has_mtu;	/* a running card cannot change these two */
+	uint32_t queues, mtu;		/* 0: one queue; no MTU */
 };
 
-/* "bridge", "network", "vlan", "link", "rate"; ends with NULL. */
+/* "bridge", "network", "vlan", "link", "rate", "queues", "mtu"; ends with NULL. */
 extern const char *const nic_keys[];
 
 /* Takes one KEY=VALUE as people write it. -EINVAL with a sentence. */
 int nic_settings_take(struct nic_settings *settings, const char *key, const char *value,
 		      char *ret_why, size_t why_size);
 
+/* Gives the settings of a new card the default number of queues, unless they have a number. */
+void nic_settings_default(struct nic_settings *settings, const struct hardware *hardware,
+			  const char *model, bool is_windows);
+
 /* "100Mbit", as the key `rate` takes it; "none" for 0. Returns out. */
 enum { NIC_RATE_SIZE = 32 };
 const char *nic_rate_text(char out[NIC_RATE_SIZE], uint64_t rate_kbit);
 
-/* All settings of a card; texts last until the definition changes. False: there is no such card. */
+/*
+ * All settings of a card; texts last until the definition changes. has_queues and has_mtu are
+ * false, so that a running card can be given the result. False: there is no such card.
+ */
 bool domain_nic_read(const struct hardware *hardware, const char *mac, struct nic_settings *ret);
 /* The card must be there. -EINVAL with a sentence: a card of its kind cannot have these. */
 int domain_nic_change(struct hardware *hardware, const char *mac,

@@ -68,7 +68,8 @@ static void test_refused_settings(void)
 {
 	static const char *const cases[][2] = {
 		{ "vlan", "4095" }, { "vlan", "10,20" }, { "vlan", "-1" }, { "link", "maybe" },
-		{ "bridge", "" },   { "network", "two" }, { "mtu", "9000" },
+		{ "bridge", "" },   { "network", "two" }, { "speed", "9000" },
+		{ "mtu", "575" },   { "mtu", "65521" },   { "queues", "0" }, { "queues", "65" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -112,6 +113,49 @@ static void test_change_card(void)
 	CU_ASSERT(definition_has(hardware, "<source network=\"default\"/>"));
 	CU_ASSERT_FALSE(definition_has(hardware, "metadata") || definition_has(hardware, "<link") ||
 			definition_has(hardware, "bandwidth") || definition_has(hardware, "br1"));
+}
+
+static void test_tune_card(void)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = open_definition(
+		DOMAIN("", CARD(MAC, "<model type='virtio'/><driver rx_queue_size='512'/>")
+			   "<interface type='direct'><mac address='" OTHER "'/>"
+			   "<model type='virtio'/></interface>"));
+	const struct nic_settings jumbo = { .has_mtu = true, .mtu = 9000 };
+
+	change_card(hardware, MAC, "queues", "4");
+	change_card(hardware, MAC, "mtu", "9000");
+	change_card(hardware, OTHER, "queues", "2");
+	CU_ASSERT(definition_has(hardware, "<driver rx_queue_size=\"512\" queues=\"4\"/>"));
+	CU_ASSERT(definition_has(hardware, "<mtu size=\"9000\"/>"));
+	CU_ASSERT(domain_nic_change(hardware, OTHER, &jumbo, why, sizeof(why)) < 0);
+	change_card(hardware, MAC, "queues", "1");
+	change_card(hardware, MAC, "mtu", "none");
+	change_card(hardware, OTHER, "queues", "1");
+	CU_ASSERT(definition_has(hardware, "<driver rx_queue_size=\"512\"/>"));
+	CU_ASSERT_FALSE(definition_has(hardware, "<mtu") || definition_has(hardware, "<driver/>"));
+}
+
+static void test_default_queues(void)
+{
+	static const struct {
+		const char *kind, *model;
+		bool is_windows, has_queues;
+		uint32_t queues;
+	} cases[] = {
+		{ "bridge", "virtio", .queues = 4 }, { "network", "virtio" }, { "bridge", "e1000" },
+		{ "bridge", "virtio", .is_windows = true },
+		{ "bridge", "virtio", .has_queues = true },
+	};
+	_cleanup_(domain_edit_freep) struct hardware *hardware =
+		open_definition(DOMAIN("<vcpu>96</vcpu>", ""));
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct nic_settings nic = { cases[i].kind, .has_queues = cases[i].has_queues };
+
+		nic_settings_default(&nic, hardware, cases[i].model, cases[i].is_windows);
+		CU_ASSERT_EQUAL(nic.queues, cases[i].queues);
+	}
 }
 
 /* The VLAN of the first card as the cluster takes the definition; -1: it is refused. */
@@ -240,4 +284,5 @@ static void test_disk_limits(void)
 UNIT_MAIN("domain/device", { "rates", test_rates }, { "refused settings", test_refused_settings },
 	  { "change card", test_change_card }, { "vlans on record", test_vlans_on_record },
 	  { "mac of another", test_mac_of_another }, { "hook", test_hook },
+	  { "tune card", test_tune_card }, { "default queues", test_default_queues },
 	  { "disk limits", test_disk_limits })

@@ -28,6 +28,10 @@ static void sum_up(const struct foreign_vm *described, struct buf *out)
 			   described->nics[i].vlan ? described->nics[i].vlan : "",
 			   described->nics[i].model ? described->nics[i].model : "?",
 			   described->nics[i].unplugged ? ", out" : "");
+	for (size_t i = 0; i < described->nics_n; i++)
+		if (described->nics[i].queues || described->nics[i].mtu)
+			buf_printf(out, "%u queues, MTU %u\n", described->nics[i].queues,
+				   described->nics[i].mtu);
 	buf_append_str(out, buf_str(&described->said));
 }
 
@@ -127,6 +131,11 @@ static void test_proxmox(void)
 		  "its UEFI variables are not imported: if it does not find its operating system, "
 		  "select the boot loader once in the firmware menu\n"
 		  UNUSED "firewall=1 of net0\n" },
+		{ "memory: 64\nvirtio0: local:a\nnet0: virtio,bridge=a,queues=8,mtu=9000\n"
+		  "net1: virtio,bridge=b,mtu=1\n",
+		  ": 64 MiB, 1/1, bios pc\nvirtio0 local:a virtio\n on a, virtio\n on b, virtio\n"
+		  "8 queues, MTU 9000\nmtu=1 of its network card on b is left out: set a value "
+		  "with clusterctl vm nic set\n" },
 		{ "memory: current=2048,max=4096\nprotection: 1\ncipassword: secret\n"
 		  "virtio0: local:a,backup=0,size=1G,mbps=5\n",
 		  ": 2048 MiB, 1/1, bios pc\nvirtio0 local:a virtio\n" UNUSED

@@ -23,6 +23,7 @@
 #include "messages/snapshot.h"
 #include "messages/soak.h"
 #include "messages/stuck.h"
+#include "messages/tuning.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "messages/way_on.h"

@@ -44,7 +44,7 @@ options:
 EXAMPLES = """
 - clusterd.cluster.vm:
     name: web1
-    create: {disk: ["data1:20G"], nic: [bridge=br0]}
+    create: {disk: ["data1:20G"], nic: ["bridge=br0,queues=2"]}
     memory_mib: 4096
     settings: {priority: high, tags: [web]}
     state: running

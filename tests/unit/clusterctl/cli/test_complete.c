@@ -75,7 +75,7 @@ static void test_offers(void)
 		{ "vm|set|web1|m",
 		  "memory= managed= max_cpu_wait= max_memory_wait= migration_timeout=" },
 		{ "vm|add|f|--set|me", "" },
-		{ "vm|nic|add|web1|", "bridge= network= vlan= link= rate=" },
+		{ "vm|nic|add|web1|", "bridge= network= vlan= link= rate= queues= mtu=" },
 		{ "--json|vm|show|d", "db1" },
 		{ "--socket|/x|vm|show|d", "db1" },
 		{ "--socket=/x|vm|show|d", "db1" },
