@@ -7,6 +7,8 @@ guest_modules=(virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev
 	virtio_pci virtio_console virtio_blk virtio_balloon evdev button)
 # Only the guest of guest_agent.sh loads these.
 guest_ext4_modules=(crc16 crc32c_generic mbcache jbd2 ext4)
+# A case that needs a network loads these from /modules.
+guest_net_modules=(failover net_failover virtio_net)
 guest_applets=(sh mount insmod acpid hostname sed setsid cttyhack poweroff reboot
 	sync sleep cat ls dmesg ps kill dd free uptime)
 
@@ -44,7 +46,7 @@ fetch_kernel() (
 	mkdir -p "$1/package"
 	cd "$1/package" || exit
 	fetch_package
-	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}"; do
+	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}" "${guest_net_modules[@]}"; do
 		patterns+=("*/$module.ko*")
 	done
 	dpkg-deb --fsys-tarfile ./*.deb |
@@ -67,7 +69,7 @@ is_builtin() { grep -qs "/$2\.ko\$" "$1/modules.builtin"; } # KERNEL MODULE
 has_modules() { # KERNEL
 	local module
 	[[ -e $1/vmlinuz ]] || return 1
-	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}"; do
+	for module in "${guest_modules[@]}" "${guest_ext4_modules[@]}" "${guest_net_modules[@]}"; do
 		[[ -e $1/$module.ko ]] || is_builtin "$1" "$module" || return 1
 	done
 }
@@ -106,6 +108,9 @@ build_initrd() {
 		[[ -e $cache/kernel/$name.ko ]] || continue
 		cp "$cache/kernel/$name.ko" "$root/modules/"
 		echo "$name" >>"$root/modules/order"
+	done
+	for name in "${guest_net_modules[@]}"; do
+		[[ ! -e $cache/kernel/$name.ko ]] || cp "$cache/kernel/$name.ko" "$root/modules/"
 	done
 	copy_program /usr/bin/wc "$root"
 	install -m 0755 "$lab_home/guest/init" "$root/init"

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands that change the settings and the hardware of VMs."""
 import xml.etree.ElementTree as xml
+from random import Random
 
+from .look import Look
 from .site import BRIDGE, OTHER_BRIDGE
 from .step import HARDWARE, Plain, Step, maybe, runs, volumes_for
 from .world import ISOS
@@ -286,10 +288,20 @@ class NicSet(Hardware):
         return {"words": [chance.choice(vm["nics"]), "vlan=none" if vm["vlans"] else chance.choice(["link=down", "link=up"])]} \
             if vm["nics"] else None
 
+    @classmethod
+    def draw(cls, chance: Random, look: Look, number: int) -> dict | None:
+        """The last release does not know queues= and mtu=."""
+        args = super().draw(chance, look, number)
+        if args and not look.old and chance.random() < 0.4:
+            args["words"][1] = chance.choice(["queues=1", "queues=3", "mtu=1500", "mtu=none"])
+        return args
+
     def judge(self, world, model, before, after):
         card = self.defined(after, f"interface/mac[@address='{self.given[0]}']/..")
         is_down = card.find("link[@state='down']") is not None
-        if {"vlan=none": card.find("vlan") is not None, "link=up": is_down, "link=down": not is_down}[self.given[1]]:
+        if {"vlan=none": card.find("vlan") is not None, "link=up": is_down, "link=down": not is_down,
+            "queues=1": card.find("driver[@queues]") is not None, "queues=3": card.find("driver[@queues='3']") is None,
+            "mtu=none": card.find("mtu") is not None, "mtu=1500": card.find("mtu[@size='1500']") is None}[self.given[1]]:
             self.wrong("effect", "the card is as it was")
 
 
