@@ -109,9 +109,15 @@ void cluster_model_for_balance(struct cluster_model *snapshot)
 {
 	struct plan_vm *vms = (struct plan_vm *)snapshot->cluster.vms;
 
-	for (size_t i = 0; i < snapshot->cluster.vms_n; i++)
-		if (snapshot->stays[i] || snapshot->drains[i] != SNAPSHOT_LIVE)
+	for (size_t i = 0; i < snapshot->cluster.vms_n; i++) {
+		uint64_t ahead = snapshot->guests[i].migrates_to;
+
+		/* If it counted on its source, too, another VM would be sent after it. */
+		if (ahead)
+			vms[i].on = ahead;
+		if (ahead || snapshot->stays[i] || snapshot->drains[i] != SNAPSHOT_LIVE)
 			vms[i].moves = 0;
+	}
 }
 
 void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, bool shutdown)

@@ -39,10 +39,10 @@ struct cluster_model {
 	const char **vm_names, **rule_names;	/* by position */
 	enum cluster_model_drain *drains;		/* of VMs, by position */
 	uint64_t *used_mib;			/* the same: memory that goes with it */
-	struct cluster_model_guest {		/* the same: what only a drain goes by */
+	struct cluster_model_guest {		/* the same: what only some plans go by */
 		int64_t now[PLAN_RESOURCES];	/* it takes until its next start, … */
 		int64_t next[PLAN_RESOURCES];	/* … and from then on */
-		uint64_t queued_to, avoided;
+		uint64_t queued_to, migrates_to, avoided;
 		bool may_stop;			/* for a shutdown of its node */
 	} *guests;
 	bool *stays;				/* the same: balance=no */

@@ -353,6 +353,8 @@ static void read_guest(struct reader *r, const json_t *vm, const int64_t *takes,
 	const json_t *running = json_object_get(vm, "running");
 
 	ret->queued_to = to ? plan_bit(reader_node_id(r, "queued_to", to)) : 0;
+	to = json_strict_text(&r->strict, vm, "migrates_to");
+	ret->migrates_to = to ? plan_bit(reader_node_id(r, "migrates_to", to)) : 0;
 	ret->avoided = nodes_in(r, vm, "avoided");
 	ret->may_stop = json_strict_true(&r->strict, vm, "may_stop", true);
 	memcpy(ret->next, takes, sizeof(ret->next));
@@ -420,7 +422,7 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 		"pages",     "vcpus",	  "cpu_load", "net_load", "priority", "group",
 		"owners",    "preferred", "cpu_mask", "needs",	  "barred",   "barred_moves",
 		"movable",   "drain",	  "used_mib", "balance",  "unknown",  "stranded",
-		"running",   "queued_to", "avoided", "may_stop", "cpu_deviation",
+		"running",   "queued_to", "avoided", "may_stop", "cpu_deviation", "migrates_to",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;

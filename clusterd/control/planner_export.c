@@ -260,6 +260,17 @@ static bool is_stranded(const struct state *state, const Wire__Vm *vm)
 			      needed_files_outside(state, vm, why, sizeof(why)));
 }
 
+static void set_load(json_t *json, const struct view_source *source, const Wire__Vm *vm)
+{
+	if (source->busy.loads)
+		set_processors(json, "cpu_load", node_usage_cpu(source->busy.loads, vm));
+	if (node_usage_deviation(source->busy.loads, vm))
+		set_processors(json, "cpu_deviation", node_usage_deviation(source->busy.loads, vm));
+	if (vm_phase_moving((enum vm_phase)vm->phase) && (node_usage_on(vm, vm) & plan_bit(vm->to)))
+		json_object_set_new(json, "migrates_to",
+				    json_string(derived_name(source->state, vm->to)));
+}
+
 json_t *planner_export_of_vm(const struct view_source *source, const void *record)
 {
 	const Wire__Vm *vm = record;
@@ -279,10 +290,7 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 					   : vm->drain;
 
 	set_number(json, "id", (int64_t)vm->id);
-	if (source->busy.loads)
-		set_processors(json, "cpu_load", node_usage_cpu(source->busy.loads, vm));
-	if (node_usage_deviation(source->busy.loads, vm))
-		set_processors(json, "cpu_deviation", node_usage_deviation(source->busy.loads, vm));
+	set_load(json, source, vm);
 	set_sizes(json, source, vm);
 	set_drain_terms(json, state, vm);
 	set_number(json, "used_mib", (int64_t)drain_memory(source, vm));

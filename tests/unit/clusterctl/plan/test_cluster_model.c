@@ -356,6 +356,20 @@ static void test_host_load(void)
 	cluster_model_free(snapshot);
 }
 
+static void test_migrating(void)
+{
+	struct cluster_model *snapshot =
+		taken("{\"nodes\":[{\"name\":\"n1\",\"memory_mib\":4096},"
+		      "{\"name\":\"n2\",\"memory_mib\":4096}],\"vms\":[{\"name\":\"a\","
+		      "\"memory_mib\":1,\"node\":\"n1\",\"also\":[\"n2\"],"
+		      "\"migrates_to\":\"n2\"}]}");
+
+	CU_ASSERT_EQUAL(snapshot->cluster.vms[0].on, 3);
+	cluster_model_for_balance(snapshot);
+	CU_ASSERT(snapshot->cluster.vms[0].on == 2 && !snapshot->cluster.vms[0].moves);
+	cluster_model_free(snapshot);
+}
+
 /* With balance.mode=off the cluster places VMs by room alone. */
 static void test_load_aside(void)
 {
@@ -457,6 +471,6 @@ UNIT_MAIN("clusterctl/plan/cluster_model", { "shutdown", test_shutdown },
 	  { "too many members", test_too_many_members }, { "too large", test_too_large },
 	  { "defaults", test_defaults },
 	  { "huge-pages", test_huge_pages }, { "host-load", test_host_load },
-	  { "load-aside", test_load_aside },
+	  { "load-aside", test_load_aside }, { "migrating", test_migrating },
 	  { "barred", test_barred }, { "rules", test_rules },
 	  { "together with one port", test_together_with_one_port })
