@@ -32,8 +32,8 @@ bool load_add(struct load *load, const struct load_report *report, uint32_t wind
 {
 	uint32_t lasted_ms = window_ms / LOAD_REPORTS;
 
-	if (!load_is_known(load, window_ms, now_ms))
-		*load = (struct load){ .model = load->model };
+	if (!load_is_known(load, window_ms, now_ms) || load->window_ms != window_ms)
+		*load = (struct load){ .window_ms = window_ms, .model = load->model };
 	else if (now_ms > load->last_ms)
 		lasted_ms = (uint32_t)(now_ms - load->last_ms);
 	load->last_ms = now_ms;

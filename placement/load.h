@@ -7,8 +7,8 @@
  * last full ones. A node that was busy in each of them has been so for a while; a spike is in one.
  *
  * Reports may come at any rate, but at least three in a window; each counts for the time since the
- * one before. If none has come for half a window, the windows are void, and only the forecast
- * remains. The initial state is all 0.
+ * one before. If none has come for half a window, or its length changes, the windows are void, and
+ * only the forecast remains. The initial state is all 0.
  */
 
 #include <stdbool.h>
@@ -36,7 +36,7 @@ struct load {
 	uint64_t last_ms;
 	struct load_report last;
 	uint64_t sums[LOAD_FIGURES];	/* of the window that is being filled, times milliseconds */
-	uint32_t filled_ms;
+	uint32_t filled_ms, window_ms;
 	uint32_t full_n;
 	struct load_report full[LOAD_WINDOWS];	/* the latest first */
 	bool is_booting;		/* set by the caller: the forecast skips this window */

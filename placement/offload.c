@@ -132,8 +132,8 @@ bool offload_is_crowded(const struct offload *offload, uint32_t vm)
  * and slows the VM down by a tenth; each moment of its pause counts as a hundred.
  */
 enum { LASTS_MS = 3600 * 1000, WORK = 2000, SLOWER = 10, STILL = 100 };
-/* A smaller gain is within the error of the forecast. */
-enum { RISK_WORTH = FORECAST_CERTAIN / 1000 * 40 };
+/* A smaller gain is within the error of the forecast, which is larger in its first windows. */
+enum { RISK_WORTH = FORECAST_CERTAIN / 1000 * 40, YOUNG_WORTH = FORECAST_CERTAIN / 10 };
 
 /* The part of its node's CPU time in that hour which the move takes. */
 static int64_t cost_of(const struct offload_node *from, const struct offload_vm *vm)
@@ -224,6 +224,8 @@ static int64_t worth_of(const struct search *search, uint32_t v)
 	       risk_of(search->offload, from, load_with(from->load, vm, -1).forecast);
 	if (kind == OFFLOAD_SEVERE)
 		gain += worth_at_once(search, vm);
+	if (kind == OFFLOAD_RISK && from->windows)
+		gain -= YOUNG_WORTH / from->windows;
 	/* On a large node, no single VM may bring much. That must not keep it overloaded. */
 	return gain - gain / 1000 * (vm->move_ms / (LASTS_MS / 1000)) - cost_of(from, vm) -
 	       (kind == OFFLOAD_RISK ? RISK_WORTH : RISK_WORTH / 8);

@@ -37,6 +37,7 @@ struct offload_vm {
 struct offload_node {
 	int64_t cpu;			/* all of its processors; 0: its load is not known */
 	struct offload_load load;	/* its own; offload_begin() adds that of its VMs */
+	uint32_t windows;		/* for which it has been measured */
 	int64_t free_mib;		/* as measured */
 	int64_t reserve_mib;		/* with less free memory than this, it is short */
 };

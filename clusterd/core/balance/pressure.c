@@ -36,13 +36,15 @@ static struct offload_load planned_load(const struct load *load, bool is_hot)
 {
 	struct offload_load ret = { .forecast = load_forecast(load),
 				    .now = load->last.of[LOAD_CPU] };
-	int64_t lately = load_average(load, LOAD_CPU, LOAD_WINDOWS);
+	int64_t least = load_least(load, LOAD_CPU);
 
 	ret.wanted = ret.now;
 	if (load->is_booting)
 		ret.booting = ret.now;
-	else if (is_hot || !load->model.windows)
-		ret.forecast.mean = load->model.windows ? lately : ret.now;
+	else if (!load->model.windows)
+		ret.forecast.mean = ret.now;
+	else if (is_hot && least > ret.forecast.mean)
+		ret.forecast.mean = least;
 	return ret;
 }
 
@@ -61,6 +63,7 @@ static void pressure_add_node(struct pressure *pressure, const struct plan_node 
 	pressure->offload.nodes[node->node - 1] = (struct offload_node){
 		.cpu = within(load->told->cpus * UINT64_C(1000), 0, FORECAST_CPU_MOST),
 		.load = planned_load(&load->own, is_node_hot(pressure, node->node)),
+		.windows = load->past_n,
 		.free_mib = within(load->told->free_mib, 0, PLAN_ANY),
 		.reserve_mib = within((uint64_t)node->has[PLAN_MEMORY] / RESERVE_PART,
 				      RESERVE_LEAST_MIB, RESERVE_MOST_MIB),
@@ -94,7 +97,7 @@ static void pressure_add_vm(struct pressure *pressure, size_t i, const uint64_t 
 		/* It has just started or arrived, and will probably do what it did before. */
 		ret->load.now = ret->load.booting = planned->takes[PLAN_CPU];
 		load = loads_last_of_vm(pressure->view->loads, vm->id);
-		if (load && load->node != ret->node && vm->phase == WIRE__VM__PHASE__RUN)
+		if (load && load->node != ret->node && pressure->nodes[ret->node - 1])
 			pressure->unsettled |= plan_bit(load->node);
 		return;
 	}

@@ -10,8 +10,8 @@
 
 /* A node is at risk only if it was above `low` in LOAD_WINDOWS of so many. A spike is in two. */
 enum { RECENT_WINDOWS = 12 };
-/* After so many spikes, saturation has to outlast a window, unless the demand is extreme. */
-enum { PRONE_SPIKES = 2, EXTREME_DEMAND = 1500 };
+/* On a node that is prone to spikes, saturation has to outlast them, unless it is extreme. */
+enum { SPIKE_WINDOWS = 2, EXTREME_DEMAND = 1500 };
 /* A busy disk is no fault. So this is the limit for a VM that has none of its own. */
 enum { IO_WAIT_LIMIT = 500 };
 /* One move relieves all VMs of a node, so only those that suffer most are looked after. */
@@ -73,13 +73,18 @@ static bool is_often_above(const struct node_load *load, unsigned limit)
 	       (n >= LOAD_WINDOWS || n == load->past_n);
 }
 
+/* Has an overload ended by itself lately, or have several come and gone? */
 static bool is_prone_to_spikes(const struct node_load *load, unsigned high)
 {
 	unsigned ended = 0;
 
-	for (unsigned i = 1; i < load->past_n; i++)
-		ended += load->past[i] > high && load->past[i - 1] <= high;
-	return ended >= PRONE_SPIKES;
+	for (unsigned i = 1; i < load->past_n; i++) {
+		bool was_relieved = load->departures >> i & 3;
+
+		if (load->past[i] > high && load->past[i - 1] <= high && (!was_relieved || ended++))
+			return true;
+	}
+	return false;
 }
 
 static void read_cpu(struct pressure *pressure, uint32_t node, const struct node_load *load)
@@ -114,7 +119,10 @@ static void read_memory(struct pressure *pressure, uint32_t node, const struct n
 		need.wait = load_average(&load->load, LOAD_MEMORY_WAIT, LOAD_WINDOWS);
 		add_sign(pressure, LOAD_MEMORY_WAIT, need);
 	} else if (load->memory_strain_ms >= loads_severe_ms(pressure->view->state)) {
-		add_sign(pressure, LOAD_MEMORY_WAIT, need)->lasted_ms = load->memory_strain_ms;
+		need.wait = (uint32_t)(load->memory_waited_us / load->memory_strain_ms);
+		if (need.wait > need.limit)
+			add_sign(pressure, LOAD_MEMORY_WAIT, need)->lasted_ms =
+				load->memory_strain_ms;
 	}
 }
 
@@ -265,10 +273,11 @@ bool pressure_sign_holds(const struct pressure *pressure, const struct sign *sig
 	const struct offload *offload = &pressure->offload;
 	const struct offload_node *node = &offload->nodes[sign->need.node - 1];
 	int64_t demand = (node->load.now - node->load.booting) * 1000 / node->cpu;
+	uint64_t window_ms = loads_window_ms(pressure->view->state);
 
 	switch (sign->need.kind) {
 	case OFFLOAD_SEVERE:
-		if (sign->lasted_ms <= loads_window_ms(pressure->view->state) &&
+		if (sign->lasted_ms <= SPIKE_WINDOWS * window_ms &&
 		    is_prone_to_spikes(pressure->nodes[sign->need.node - 1], offload->high))
 			return demand >= EXTREME_DEMAND;
 		return demand >= STRAIN_CPU;

@@ -121,6 +121,7 @@ static void hear_guest(struct loads *loads, const Wire__Vm *vm, const struct hea
 	load->load.is_booting |= is_new && hearing->is_continued;
 	if (load->node && load->node != vm->owner) {
 		loads->nodes[load->node].left_ms = hearing->now_ms;
+		loads->nodes[load->node].departures |= 1;
 		load_forget_waits(&load->load);
 	}
 	load->node = vm->owner;
@@ -159,10 +160,13 @@ static void hear_strain(struct node_load *load, const struct hearing *hearing,
 		load->cpu_strain_ms = STRAIN_READING_MS;
 	else
 		load->cpu_strain_ms = 0;
-	if (told->memory_wait >= STRAIN_MEMORY_WAIT && hearing->is_continued)
+	if (told->memory_wait >= STRAIN_MEMORY_WAIT && hearing->is_continued) {
 		load->memory_strain_ms += lasted_ms;
-	else
-		load->memory_strain_ms = 0;
+		load->memory_waited_us +=
+			lasted_ms * (told->memory_wait < 1000 ? told->memory_wait : 1000);
+	} else {
+		load->memory_strain_ms = load->memory_waited_us = 0;
+	}
 }
 
 static void hear_node(struct node_load *load, const struct hearing *hearing, const Wire__Load *told)
@@ -176,11 +180,16 @@ static void hear_node(struct node_load *load, const struct hearing *hearing, con
 	wire_free(load->told);
 	load->told = wire_dup(&alone.base);
 	hear_strain(load, hearing, told);
+	if (load->load.window_ms != hearing->window_ms) {
+		memset(load->past, 0, sizeof(load->past));
+		load->past_n = 0;
+	}
 	if (!load_add(&load->load, &report, hearing->window_ms, hearing->now_ms))
 		return;
 	usage = told->cpus ? load_average(&load->load, LOAD_CPU, 1) / told->cpus : 0;
 	memmove(load->past + 1, load->past, sizeof(load->past) - sizeof(*load->past));
 	load->past[0] = (uint16_t)(usage < 1000 ? usage : 1000);
+	load->departures <<= 1;
 	load->past_n += load->past_n < LOADS_PAST_WINDOWS;
 }
 

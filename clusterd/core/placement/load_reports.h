@@ -22,7 +22,9 @@ struct node_load {
 	Wire__Load *told;		/* without its guests */
 	uint16_t past[LOADS_PAST_WINDOWS];	/* CPU usage in thousandths, the latest first */
 	uint32_t past_n;
+	uint64_t departures;		/* bit n + 1: a VM left it during past[n]; bit 0: since */
 	uint64_t cpu_strain_ms, memory_strain_ms;	/* how long it has lasted: wire/strain.h */
+	uint64_t memory_waited_us;	/* during that strain */
 	uint64_t left_ms;		/* when one of its VMs last turned up on another node */
 };
 struct vm_load {

@@ -43,6 +43,9 @@ static void test_gap(void)
 	report(&load, 1, LOAD_WINDOW_MS / 2 + 1, 800);
 	CU_ASSERT(load_least(&load, LOAD_CPU) == 0 && load_average(&load, LOAD_CPU, 3) == 800);
 	CU_ASSERT_EQUAL(load_forecast(&load).mean, 900);
+	report(&load, 15, MINUTE, 900);
+	load_add(&load, &(struct load_report){ { 900 } }, 2 * LOAD_WINDOW_MS, now + 1);
+	CU_ASSERT_EQUAL(load_least(&load, LOAD_CPU), 0);
 }
 
 static void test_forecast(void)

@@ -130,6 +130,26 @@ static void test_moved(void)
 	world_free(world);
 }
 
+/* The leader does not wait for its next round, wherever in the minute the overload begins. */
+static void test_severe(void)
+{
+	static const struct work full[] = { { "a", 4000, 300 }, { "d", 4000, 300 } };
+
+	for (unsigned phase = 0; phase < 6; phase += 2) {
+		struct world *world = world_with_five();
+
+		setting(world, "balance.mode", "automatic");
+		pass(world, 6, calm, ARRAY_SIZE(calm));
+		for (unsigned i = 0; i < phase + 4; i++) {
+			CU_ASSERT(world_has(world, "a", 1) && world_has(world, "d", 1));
+			tell(world, 1, i <= phase ? calm : full, 2);
+			world_settle(world, 10000);
+		}
+		CU_ASSERT(world_has(world, "a", 1) != world_has(world, "d", 1));
+		world_free(world);
+	}
+}
+
 static void test_left_alone(void)
 {
 	struct world *world = world_with_five();
@@ -247,5 +267,5 @@ static void test_waits_for_room(void)
 UNIT_MAIN("clusterd/core/balance/balance", { "restarted", test_restarted },
 	  { "waits_for_room", test_waits_for_room }, { "recommended", test_recommended },
 	  { "moved", test_moved }, { "left_alone", test_left_alone }, { "waits", test_waits },
-	  { "next_leader", test_next_leader },
+	  { "next_leader", test_next_leader }, { "severe", test_severe },
 	  { "a crashed guest stays", test_crashed_stays })

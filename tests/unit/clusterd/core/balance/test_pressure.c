@@ -144,18 +144,22 @@ static void test_severe(void)
 	CU_ASSERT_FALSE(decide());
 }
 
+/* An overload that a migration has ended does not count as a spike. */
 static void test_prone_to_spikes(void)
 {
-	begin(1000, 3500);
-	for (int i = 0; i < 2; i++) {
+	for (int relieved = 0; relieved < 2; relieved++) {
+		begin(1000, 3500);
+		fleet_add(fleet, 1, 1024, 0);
 		minutes(60);
-		fleet->vms[0].cpu = 5500;
+		fleet->vms[2].cpu = 4500;
 		minutes(5);
-		fleet->vms[0].cpu = 1000;
+		if (relieved)
+			fleet_move(fleet, &(struct balance_move){ .vm = 3, .to = 2 });
+		fleet->vms[2].cpu = 0;
+		minutes(60);
+		fleet->vms[0].cpu = 6500;
+		CU_ASSERT_EQUAL(minutes(20), relieved ? 1 : 11);
 	}
-	minutes(60);
-	fleet->vms[0].cpu = 6500;
-	CU_ASSERT_EQUAL(minutes(10), 6);
 }
 
 static void test_boot(void)
