@@ -24,12 +24,23 @@ takes_guests() { ctl node show "$1" --json | field 'd["ready"] and d["facts"]["a
 
 # Guests that run and tell are emulated here. What a node with KVM tells of is what KVM gives.
 has_no_kvm() { [[ $(fact "$1" kvm) == false ]]; }
+hide_kvm() { # NODE
+	[[ -c /dev/kvm ]] || return 0
+	# The node gets a copy of /dev. With a /dev/kvm that exists but does not work, libvirt would
+	# take its cache for outdated, and probe QEMU again at each use.
+	lab exec "$1" sh -ec '
+		mkdir /run/lab/dev
+		tar -C /dev -c --one-file-system --exclude=./kvm . | tar -C /run/lab/dev -x
+		mount --bind /dev/pts /run/lab/dev/pts
+		mount --bind /dev/shm /run/lab/dev/shm
+		mount --rbind /run/lab/dev /dev
+		rm -rf /var/cache/libvirt/qemu/capabilities'
+	lab service "$1" restart libvirtd
+}
 report_emulated_cpus() {
 	local node
 	for node in $(nodes); do
-		[[ -c /dev/kvm ]] || break
-		lab exec "$node" sh -c 'mount --bind /dev/null /dev/kvm && rm -rf /var/cache/libvirt/qemu/capabilities'
-		lab service "$node" restart libvirtd
+		hide_kvm "$node"
 	done
 	for node in $(nodes); do
 		until_true "$node tells of emulated processors" has_no_kvm "$node"
