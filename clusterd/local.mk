@@ -27,6 +27,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/helpers.h \
 	%D%/control/history.c \
 	%D%/control/history.h \
+	%D%/control/history_private.h \
+	%D%/control/history_query.c \
 	%D%/control/overview.c \
 	%D%/control/overview.h \
 	%D%/control/read_balance.c \
@@ -54,6 +56,12 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/event_log.h \
 	%D%/force_new_cluster.c \
 	%D%/force_new_cluster.h \
+	%D%/history/point.c \
+	%D%/history/point.h \
+	%D%/history/ring_file.c \
+	%D%/history/ring_file.h \
+	%D%/history/worker.c \
+	%D%/history/worker.h \
 	%D%/hook_socket.c \
 	%D%/hook_socket.h \
 	%D%/log.c \
@@ -256,7 +264,9 @@ unit_tests += \
 	tests/unit/clusterd/control/test_judge \
 	tests/unit/clusterd/control/test_planner_export \
 	tests/unit/clusterd/control/test_access \
-	tests/unit/clusterd/control/test_figures \
+	tests/unit/clusterd/control/test_tally \
+	tests/unit/clusterd/control/test_history \
+	tests/unit/clusterd/history/test_ring_file \
 	tests/unit/clusterd/control/test_overview \
 	tests/unit/clusterd/control/test_client \
 	tests/unit/clusterd/control/test_rate_limit \
@@ -279,6 +289,7 @@ tests_unit_clusterd_test_loop_store_LDFLAGS = $(AM_LDFLAGS) $(fault_wraps) \
 	-Wl,--wrap=store_poll,--wrap=store_close,--wrap=_exit
 tests_unit_clusterd_test_loop_store_LDADD = tests/fault/libfault.a tests/trace/libtrace.a \
 	$(LDADD)
+tests_unit_clusterd_history_test_ring_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fstatvfs
 tests_unit_clusterd_store_test_backup_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create
 
 EXTRA_DIST += tests/unit/data/released

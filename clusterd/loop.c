@@ -205,6 +205,7 @@ static const char *event_name(enum event_kind kind)
 		[EVENT_AGENT_REPLY] = "agent-reply",
 		[EVENT_CLIENT] = "client",
 		[EVENT_LEAVE] = "leave",
+		[EVENT_LOAD_SEEDS] = "load-seeds",
 	};
 
 	return kind < ARRAY_SIZE(names) ? names[kind] : "unknown";
@@ -298,6 +299,7 @@ static bool is_of_survey(struct loop *loop, const struct event *event)
 	       (event->frame.header->type == FRAME_SURVEY ||
 		event->frame.header->type == FRAME_SEEN) &&
 	       (!core_is_from_member(loop->core, &event->frame) ||
+		history_hear(loop->history, &event->frame, loop->node, clock_wall_ms()) ||
 		cluster_query_hear(loop->survey, &event->frame));
 }
 
@@ -480,6 +482,7 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 {
 	static const struct cluster_query_ops ops = { send_survey, cluster_of, loop_own_node,
 						      add_peers, on_survey_news };
+	static const struct history_ops history_ops = { send_survey, on_survey_news };
 	struct control_config config = {
 		.run_dir = loop->conf->run_dir,
 		.secret_key = loop->conf->secret_key,
@@ -501,7 +504,12 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 	config.survey = loop->survey = cluster_query_new(&loop->runtime, loop->conf->agent_dir,
 							 loop->conf->state_dir, &ops, loop);
 	if (!error)
-		error = control_new(&loop->runtime, &config, &loop->operator);
+		error = history_new(&loop->runtime, loop->conf->state_dir, &history_ops, loop,
+				    &loop->history);
+	if (error)
+		return error;
+	config.history = loop->history;
+	error = control_new(&loop->runtime, &config, &loop->operator);
 	if (!error)
 		error = hook_new(&loop->runtime, loop->conf->run_dir, &loop->hook);
 	if (error == -EADDRINUSE) {
@@ -542,6 +550,7 @@ static void loop_tear_down(struct loop *loop)
 	hook_free(loop->hook);
 	control_free(loop->operator);
 	store_close(loop->store);
+	history_free(loop->history);
 	event_log_free(loop->tell);
 	update_reset(&loop->update);
 	core_free(loop->core);

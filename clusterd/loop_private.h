@@ -13,6 +13,7 @@
 
 #include "clusterd/agents.h"
 #include "clusterd/cluster_query.h"
+#include "clusterd/control/history.h"
 #include "clusterd/control/socket.h"
 #include "clusterd/core/core.h"
 #include "clusterd/cpg.h"
@@ -38,6 +39,7 @@ struct loop {
 	struct control *operator;
 	struct hook *hook;
 	struct cluster_query *survey;
+	struct history *history;
 	struct event_log *tell;
 	int deadline_fd;
 	uint64_t deadline_ms;		/* for which it is set; 0: for none, or it has come */

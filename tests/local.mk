@@ -194,6 +194,10 @@ TESTS += %D%/sim/repsim
 dist_check_SCRIPTS += %D%/sim/check-sim
 EXTRA_DIST += %D%/sim/README.md %D%/sim/mutants %D%/sim/campaign %D%/regress
 
+# What the load history costs; see tests/bench.
+check_PROGRAMS += %D%/bench/history
+%C%_bench_history_SOURCES = %D%/bench/history.c
+
 # What one core costs; see tests/bench.
 check_PROGRAMS += %D%/bench/core
 %C%_bench_core_SOURCES = %D%/bench/core.c

@@ -1,125 +1,260 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/control/history.h"
+#include "clusterd/control/history_private.h"
 
+#include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/control/vm_brief.h"
+#include "clusterd/log.h"
 
-enum { DAY_MS = 86400000, NODE_STEP_MS = 60000, VM_STEP_MS = 300000 };
-enum { CPU, WAIT, DISK, NETWORK, KINDS };
-enum { DIGIT_BITS = 11, SHIFT_MAX = 30 };
+/* A forecast starts from the latest three hours that are known of the last day. */
+enum { SEED_STEPS = 36, SEED_STEPS_MIN = 3, SEED_STEPS_BACK = 288, SEED_CPU_MAX = 1 << 22 };
 
-struct series {
-	uint64_t first, last;		/* steps, counted from the clock's beginning */
-	uint64_t sums[KINDS], samples;	/* of the last one */
-	uint16_t ring[][KINDS];		/* averages, by pack(); 0: unknown */
+/*
+ * An id alone may be used again: a node's after its removal, a VM's after a restore of the records.
+ * A restored cluster has a new uuid, but keeps its born_ms, and so its history.
+ */
+uint64_t history_key(const struct state *state, const Wire__Node *node, const Wire__Vm *vm)
+{
+	const Wire__Cluster *cluster = state_cluster(state);
+	const char *name;
+	uint64_t key = digest_add_u64(digest_start(), cluster ? cluster->born_ms : 0);
+
+	assert(node || vm);
+	name = node ? node->name : vm->uuid;
+	key = digest_add_u64(key, node ? node->id : vm->id);
+	return digest_finish(digest_add(key, name, strlen(name))) | 1;
+}
+
+const char *history_error_text(int error)
+{
+	_Static_assert(RING_FILE_SPARE_MIB == 1024, "the text below names it");
+
+	if (error == -ENOSPC)
+		return "the history would leave less than 1 GiB of free space on the system disk";
+	if (error == -ETIMEDOUT)
+		return "the system disk is too slow or does not respond";
+	return strerror(-error);
+}
+
+/* ---------------------------------------------------------------- the forecast */
+
+struct seed_job {
+	struct history_job job;
+	uint64_t step;
+	size_t n;
+	struct vm_seed {
+		uint64_t key;
+		unsigned vcpus;
+		bool is_known;
+		struct event_load_seed load;
+	} vms[];
 };
 
-/* Three digits are enough for a graph. */
-static uint16_t pack(uint64_t value)
+static void read_seed(struct ring_file *file, uint64_t step, struct vm_seed *vm)
 {
-	unsigned shift = 0;
+	struct history_point points[SEED_STEPS];
+	uint64_t n = 0, sum = 0, squares = 0;
 
-	while (shift < SHIFT_MAX && value >> shift >> DIGIT_BITS)
-		shift++;
-	return (uint16_t)((shift + 1) << DIGIT_BITS | (value >> shift) % (1 << DIGIT_BITS));
+	for (uint64_t back = SEED_STEPS; back <= SEED_STEPS_BACK && n < SEED_STEPS;
+	     back += SEED_STEPS) {
+		ring_file_read(file, vm->key, step - back, SEED_STEPS, points);
+		for (size_t i = SEED_STEPS; i-- > 0 && n < SEED_STEPS;) {
+			uint64_t cpu = history_point_value(&points[i], HISTORY_CPU) * vm->vcpus;
+
+			if (!history_point_samples(&points[i]) || cpu > SEED_CPU_MAX)
+				continue;
+			n++;
+			sum += cpu;
+			squares += cpu * cpu;
+		}
+	}
+	if (n < SEED_STEPS_MIN)
+		return;
+	vm->is_known = true;
+	vm->load.mean = (uint32_t)(sum / n);
+	vm->load.variance = (n * squares - sum * sum) / (n * n);
 }
 
-static json_t *unpack(uint16_t packed)
+static void run_seed(void *data, struct ring_file *const files[HISTORY_TIERS])
 {
-	json_int_t digits = packed % (1 << DIGIT_BITS);
+	struct seed_job *job = data;
 
-	return packed ? json_integer(digits << ((packed >> DIGIT_BITS) - 1)) : json_null();
+	for (size_t i = 0; i < job->n; i++)
+		read_seed(files[HISTORY_WEEK], job->step, &job->vms[i]);
 }
 
-static void add_sample(struct idmap *all, uint64_t id, uint64_t step_ms, uint64_t now_ms,
-		       const uint64_t values[KINDS])
+static void on_seeds_read(void *data, void *context)
 {
-	uint64_t n = DAY_MS / step_ms, step = now_ms / step_ms;
-	struct series *series = idmap_get(all, id);
+	const struct seed_job *job = data;
+	const struct history *history = context;
+	_cleanup_(freep) struct event_load_seed *seeds = mem_array(job->n, sizeof(*seeds));
+	struct event event = { .kind = EVENT_LOAD_SEEDS, .seeds = { seeds } };
 
-	if (!series) {
-		series = mem_array(1, sizeof(*series) + n * sizeof(*series->ring));
-		series->first = series->last = step;
-		idmap_put(all, id, series);
-	}
-	for (; series->last < step; series->samples = 0) {
-		memset(series->ring[++series->last % n], 0, sizeof(*series->ring));
-		memset(series->sums, 0, sizeof(series->sums));
-	}
-	series->samples++;
-	for (size_t kind = 0; kind < KINDS; kind++) {
-		series->sums[kind] += values[kind];
-		series->ring[step % n][kind] = pack(series->sums[kind] / series->samples);
-	}
+	for (size_t i = 0; i < job->n; i++)
+		if (job->vms[i].is_known)
+			seeds[event.seeds.n++] = job->vms[i].load;
+	if (!event.seeds.n)
+		return;
+	log_info("load forecast restored vms=%zu", event.seeds.n);
+	history->runtime->event(history->runtime->context, &event);
 }
 
-static void drop_removed(struct idmap *all, const struct state *state, uint32_t table)
+static bool submit_seed(struct history *history, const struct view_source *source)
 {
-	for (size_t i = idmap_count(all); i-- > 0;) {
-		uint64_t id;
+	size_t n = state_count(source->state, WIRE__TABLE__TABLE_VM);
+	size_t size = sizeof(struct seed_job) + n * sizeof(struct vm_seed);
+	struct seed_job *job = mem_array(1, size);
 
-		idmap_at(all, i, &id);
-		if (!state_get(state, table, id))
-			free(idmap_remove(all, id));
-	}
-}
-
-void history_sample(struct history *history, const struct view_source *source, uint64_t now_ms)
-{
-	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *node = state_at(source->state, WIRE__TABLE__TABLE_NODE, i);
-		const struct node_load *load = derived_node_load(source, node);
-		const Wire__Load *is = load ? load->told : NULL;
-
-		if (is && is->cpus)
-			add_sample(&history->nodes, node->id, NODE_STEP_MS, now_ms,
-				   (uint64_t[]){ is->cpu / is->cpus, is->cpu_wait, 0,
-						 is->received_kib_s + is->sent_kib_s });
-	}
-	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++) {
+	job->job = (struct history_job){ run_seed, on_seeds_read, size };
+	job->step = source->wall_ms / history_tiers[HISTORY_WEEK].step_ms;
+	job->n = n;
+	for (size_t i = 0; i < n; i++) {
 		const Wire__Vm *vm = state_at(source->state, WIRE__TABLE__TABLE_VM, i);
-		const struct vm_load *load = derived_vm_load(source, vm);
-		const Wire__GuestLoad *is = load ? load->told : NULL;
 
-		if (is && vm_brief_vcpus(vm))
-			add_sample(&history->vms, vm->id, VM_STEP_MS, now_ms,
-				   (uint64_t[]){ is->cpu / vm_brief_vcpus(vm), is->wait,
-						 is->read_kib_s + is->written_kib_s,
-						 is->received_kib_s + is->sent_kib_s });
+		job->vms[i] = (struct vm_seed){ history_key(source->state, NULL, vm),
+						vm_brief_vcpus(vm), .load.vm = vm->id };
 	}
-	drop_removed(&history->nodes, source->state, WIRE__TABLE__TABLE_NODE);
-	drop_removed(&history->vms, source->state, WIRE__TABLE__TABLE_VM);
+	return history_worker_submit(history->worker, &job->job);
 }
 
-json_t *history_show(const struct history *history, bool of_node, uint64_t id, uint64_t now_ms,
-		     uint64_t wall_ms)
+/* ---------------------------------------------------------------- samples */
+
+struct sample_job {
+	struct history_job job;
+	uint64_t wall_ms;
+	int error;
+	size_t nodes_n, n;
+	struct history_sample samples[];	/* the nodes, then the VMs */
+};
+
+static uint32_t capped(uint64_t value)
 {
-	static const char *const names[KINDS] = { "cpu", "wait", "disk_kib_s", "network_kib_s" };
-	const struct series *series = idmap_get(of_node ? &history->nodes : &history->vms, id);
-	uint64_t step_ms = of_node ? NODE_STEP_MS : VM_STEP_MS;
-	uint64_t n = DAY_MS / step_ms, end = now_ms / step_ms + 1;
-	uint64_t first = !series ? end : series->first + n < end ? end - n : series->first;
-	json_t *json = json_object();
+	return value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
+}
 
-	view_set_number(json, "step_ms", step_ms);
-	view_set_number(json, "end_ms", wall_ms);
-	for (size_t kind = 0; kind < KINDS; kind++) {
-		json_t *values = json_array();
+static struct history_sample sample_node(const struct view_source *source, const Wire__Node *node)
+{
+	const struct node_load *load = derived_node_load(source, node);
+	const Wire__Load *is = load ? load->told : NULL;
+	uint64_t key = history_key(source->state, node, NULL);
 
-		for (uint64_t at = first; at < end && !(of_node && kind == DISK); at++)
-			json_array_append_new(values, at <= series->last
-							      ? unpack(series->ring[at % n][kind])
-							      : json_null());
-		json_object_set_new(json, names[kind], values);
+	if (!is || !is->cpus)
+		return (struct history_sample){ key };
+	return (struct history_sample){ key, true, {
+		[HISTORY_CPU] = is->cpu / is->cpus,
+		[HISTORY_WAIT] = is->cpu_wait,
+		[HISTORY_NETWORK] = capped(is->received_kib_s + is->sent_kib_s),
+		[HISTORY_MEMORY] = capped(is->free_mib),
+		[HISTORY_MEMORY_WAIT] = is->memory_wait,
+	} };
+}
+
+static struct history_sample sample_vm(const struct view_source *source, const Wire__Vm *vm)
+{
+	const struct vm_load *load = derived_vm_load(source, vm);
+	const Wire__GuestLoad *is = load ? load->told : NULL;
+	uint64_t key = history_key(source->state, NULL, vm);
+	unsigned vcpus = vm_brief_vcpus(vm);
+
+	if (!is || !vcpus)
+		return (struct history_sample){ key };
+	return (struct history_sample){ key, true, {
+		[HISTORY_CPU] = is->cpu / vcpus,
+		[HISTORY_WAIT] = is->wait,
+		[HISTORY_DISK] = capped(is->read_kib_s + is->written_kib_s),
+		[HISTORY_NETWORK] = capped(is->received_kib_s + is->sent_kib_s),
+		[HISTORY_MEMORY] = capped(is->resident_mib),
+		[HISTORY_MEMORY_WAIT] = is->memory_wait,
+	} };
+}
+
+static void run_samples(void *data, struct ring_file *const files[HISTORY_TIERS])
+{
+	struct sample_job *job = data;
+
+	for (int tier = 0; tier < HISTORY_TIERS; tier++) {
+		ring_file_add(files[tier], job->samples,
+			      tier == HISTORY_DAY ? job->nodes_n : job->n, job->wall_ms);
+		if (!job->error)
+			job->error = ring_file_error(files[tier]);
 	}
-	return json;
+}
+
+static void note_error(struct history *history, int error)
+{
+	if (error && error != history->error)
+		log_warning("load history incomplete reason=\"%s\"", history_error_text(error));
+	else if (!error && history->error)
+		log_notice("load history is recorded again");
+	history->error = error;
+}
+
+static void on_samples_added(void *data, void *context)
+{
+	const struct sample_job *job = data;
+
+	note_error(context, job->error);
+}
+
+static bool submit_samples(struct history *history, const struct view_source *source)
+{
+	const struct state *state = source->state;
+	size_t nodes_n = state_count(state, WIRE__TABLE__TABLE_NODE);
+	size_t vms_n = state_count(state, WIRE__TABLE__TABLE_VM);
+	size_t size = sizeof(struct sample_job) + (nodes_n + vms_n) * sizeof(struct history_sample);
+	struct sample_job *job = mem_array(1, size);
+
+	job->job = (struct history_job){ run_samples, on_samples_added, size };
+	job->wall_ms = source->wall_ms;
+	job->nodes_n = nodes_n;
+	for (size_t i = 0; i < nodes_n; i++)
+		job->samples[job->n++] =
+			sample_node(source, state_at(state, WIRE__TABLE__TABLE_NODE, i));
+	for (size_t i = 0; i < vms_n; i++)
+		job->samples[job->n++] =
+			sample_vm(source, state_at(state, WIRE__TABLE__TABLE_VM, i));
+	return history_worker_submit(history->worker, &job->job);
+}
+
+void history_sample(struct history *history, const struct view_source *source)
+{
+	/* No reports arrive then, and old records might lack VMs whose columns must be kept. */
+	if (!source->standing.open)
+		return;
+	if (!history->has_seeded)
+		history->has_seeded = submit_seed(history, source);
+	if (!submit_samples(history, source))
+		note_error(history, -ETIMEDOUT);
+}
+
+/* ---------------------------------------------------------------- life */
+
+int history_new(const struct runtime *runtime, const char *dir, const struct history_ops *ops,
+		void *context, struct history **ret)
+{
+	struct history *history = mem_new(struct history);
+	int error;
+
+	*history = (struct history){ runtime, ops, context };
+	error = history_worker_new(runtime, dir, history, &history->worker);
+	if (error)
+		free(history);
+	else
+		*ret = history;
+	return error;
 }
 
 void history_free(struct history *history)
 {
-	idmap_free(&history->nodes, free);
-	idmap_free(&history->vms, free);
+	if (!history)
+		return;
+	history_worker_free(history->worker);
+	idmap_free(&history->queries, NULL);
+	free(history);
 }

@@ -91,7 +91,6 @@ struct control {
 	struct overview *overview;
 	struct outlook outlook;
 	struct runtime_timer overview_timer, sample_timer;
-	struct history history;
 	struct tally tally;
 	struct usage_counters usage;
 };

@@ -50,6 +50,7 @@ enum key {
 	KEY_NODE_NAME = 1 << 9,
 	KEY_LOG = 1 << 10,
 	KEY_WHOLE = 1 << 11,
+	KEY_RANGE = 1 << 12,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -610,7 +611,7 @@ static const struct verb verbs[] = {
 	{ "watch", 0, KEY_FOLLOW },
 	{ "problems", 0, 0, read_problems },
 	{ "balance", 0, 0, read_balance },
-	{ "history", 0, KEY_NAME | KEY_NODE_NAME, read_history },
+	{ "history", 0, KEY_NAME | KEY_NODE_NAME | KEY_RANGE, read_history },
 	{ "usage", 0, 0, read_usage },
 	{ "tally", 0, 0, read_tally },
 	{ "channels", 0, 0, read_channels },
@@ -714,6 +715,9 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 		return take_number(&reading->after, value, INT64_MAX - 1);
 	case KEY_LIMIT:
 		return take_number(&reading->limit, value, EVENTS_MAX);
+	case KEY_RANGE:
+		return take_number(&reading->range_s, value, HISTORY_RANGE_MAX_S) &&
+		       reading->range_s;
 	case KEY_NODE:
 		return take_number(&reading->node, value, 64);
 	case KEY_FOLLOW:
@@ -738,7 +742,7 @@ static unsigned key_named(const char *name)
 		unsigned key;
 	} keys[] = {
 		{ "name", KEY_NAME },	{ "operation", KEY_OPERATION }, { "after", KEY_AFTER },
-		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW },
+		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW }, { "range_s", KEY_RANGE },
 		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
 		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG }, { "whole", KEY_WHOLE },
 	};
@@ -794,6 +798,7 @@ int read_request_new(const char *verb, const json_t *request, struct read_reques
 
 	reading->verb = verb_named(verb);
 	reading->limit = EVENTS_DEFAULT;
+	reading->range_s = HISTORY_RANGE_DEFAULT_S;
 	error = take_keys(reading, request, ret_refusal);
 	if (error) {
 		read_request_free(reading);
@@ -814,6 +819,7 @@ void read_request_free(struct read_request *reading)
 		return;
 	wire_free(reading->drill);
 	wire_free(reading->log);
+	history_query_free(reading->history);
 	json_decref(reading->names);
 	json_decref(reading->rest);
 	free(reading);

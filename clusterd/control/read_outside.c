@@ -11,8 +11,8 @@
 #include "clusterd/core/outside/outside.h"
 #include "clusterd/runtime.h"
 #include "messages/cluster.h"
+#include "messages/history.h"
 #include "messages/outside.h"
-#include "process/clock.h"
 #include "wire/json.h"
 
 /* The next page of reading->rest. */
@@ -78,6 +78,25 @@ int read_problems(struct read_request *reading, const struct view_source *source
 
 /* ---------------------------------------------------------------- figures */
 
+static int await_history(struct read_request *reading, const struct view_source *source,
+			 const Wire__Node *node, const Wire__Vm *vm, json_t **ret_data,
+			 bool *ret_last, struct api_error *ret_refusal)
+{
+	struct history *history = reading->source->history;
+	json_t *data = NULL;
+	int error;
+
+	if (history && !reading->history)
+		reading->history = history_query_new(history, source, node, vm, reading->range_s);
+	error = history ? history_query_answer(reading->history, &data) : -ENODEV;
+	if (!error)
+		return answer_whole(data, ret_data, ret_last);
+	if (error == -EAGAIN)
+		return error;
+	refuse(ret_refusal, "not-ready", MSG_HISTORY_SLOW);
+	return -ENOENT;
+}
+
 int read_history(struct read_request *reading, const struct view_source *source,
 		 json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
@@ -91,9 +110,7 @@ int read_history(struct read_request *reading, const struct view_source *source,
 	else if (*reading->node_name && !node)
 		refuse(ret_refusal, "no-such", MSG_NODE_NO_SUCH, reading->node_name);
 	else
-		return answer_whole(history_show(reading->source->history, node,
-						 node ? node->id : vm->id, clock_ms(),
-						 source->wall_ms), ret_data, ret_last);
+		return await_history(reading, source, node, vm, ret_data, ret_last, ret_refusal);
 	return -ENOENT;
 }
 

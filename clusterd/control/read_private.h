@@ -5,6 +5,7 @@
 /* A question on its way; only for read*.c. */
 
 #include "clusterd/control/feed.h"
+#include "clusterd/control/history.h"
 #include "clusterd/control/read.h"
 #include "clusterd/control/view/view.h"
 
@@ -45,6 +46,8 @@ struct read_request {
 	uint64_t since_ms;		/* when the nodes were asked */
 	Wire__Drill *drill;		/* to do that; else NULL */
 	Wire__LogAsk *log;		/* to send that; else NULL */
+	uint64_t range_s;
+	struct history_query *history;	/* that it waits for; else NULL */
 };
 
 /* read_outside.c */

@@ -19,7 +19,7 @@
 #include "messages/cluster.h"
 #include "process/clock.h"
 
-enum { ACCEPTS_A_TURN = 16, CHECK_MS = 1000, SAMPLE_MS = 10000 };
+enum { ACCEPTS_A_TURN = 16, CHECK_MS = 1000, SAMPLE_MS = HISTORY_SAMPLE_MS };
 
 /* ---------------------------------------------------------------- what clients are shown */
 
@@ -36,7 +36,7 @@ struct read_source control_read_source(struct control *operator)
 		.survey = config->survey,
 		.behind = config->is_behind && config->is_behind(config->context),
 		.overview = operator->overview,
-		.history = &operator->history,
+		.history = config->history,
 		.tally = &operator->tally,
 		.usage = &operator->usage,
 		.clients_n = operator->clients_n,
@@ -71,7 +71,8 @@ static void on_sample(void *context)
 	const struct view_source view = read_view_source(&source, NULL);
 
 	runtime_timer_fired(&operator->sample_timer);
-	history_sample(&operator->history, &view, clock_ms());
+	if (source.history)
+		history_sample(source.history, &view);
 	tally_count(&operator->tally, &view);
 	usage_counters_expire(&operator->usage, clock_ms());
 	runtime_timer_arm(operator->runtime, &operator->sample_timer, SAMPLE_MS, on_sample,
@@ -379,7 +380,6 @@ void control_free(struct control *operator)
 	helpers_free(operator->helpers);
 	overview_free(operator->overview);
 	outlook_free(&operator->outlook);
-	history_free(&operator->history);
 	tally_free(&operator->tally);
 	usage_counters_free(&operator->usage);
 	free(operator);

@@ -18,6 +18,7 @@
 
 struct control;
 struct cluster_query;
+struct history;
 
 enum {
 	OPERATOR_CLIENTS_MAX = 64,
@@ -36,6 +37,7 @@ struct control_config {
 	const char *run_dir;
 	const char *secret_key;
 	struct cluster_query *survey;	/* NULL: no queries for LUNs */
+	struct history *history;	/* NULL: no load is recorded or shown */
 	const char *agent_dir;	/* NULL: disks are known by their names alone */
 	const char *libvirt_uri;
 	bool read_all;		/* every user may read */

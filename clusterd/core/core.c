@@ -204,6 +204,16 @@ static void run_leave(struct core *core, struct update *update)
 
 /* ------------------------------------------------------------------ step */
 
+static void seed_loads(struct core *core, const struct event_load_seeds *seeds)
+{
+	for (size_t i = 0; i < seeds->n; i++) {
+		const struct event_load_seed *seed = &seeds->vms[i];
+
+		if (state_vm(core->state, seed->vm))
+			loads_seed(&core->loads, seed->vm, seed->mean, seed->variance);
+	}
+}
+
 static void on_event(struct core *core, const struct event *event, struct update *update)
 {
 	switch (event->kind) {
@@ -235,6 +245,9 @@ static void on_event(struct core *core, const struct event *event, struct update
 		break;
 	case EVENT_CLIENT:
 		requests_take(core, &event->client, update);
+		break;
+	case EVENT_LOAD_SEEDS:
+		seed_loads(core, &event->seeds);
 		break;
 	case EVENT_LEAVE:
 		if (!core->leave_ms)

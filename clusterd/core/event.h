@@ -26,6 +26,7 @@ enum event_kind {
 	EVENT_AGENT_REPLY,	/* an agent's answer to an ask */
 	EVENT_CLIENT,		/* an operator asks for a change */
 	EVENT_LEAVE,		/* the daemon is asked to stop: leave cleanly */
+	EVENT_LOAD_SEEDS,	/* the load history was read after a start */
 };
 
 /* The group's members, and the nodes whose corosync is in the totem ring; both ascending. */
@@ -64,6 +65,18 @@ struct event_client {
 	bool plan;				/* only say what would come of it */
 };
 
+/* A VM's CPU load in the last hours, in thousandths of a processor. */
+struct event_load_seed {
+	uint64_t vm;
+	uint32_t mean;
+	uint64_t variance;
+};
+
+struct event_load_seeds {
+	const struct event_load_seed *vms;
+	size_t n;
+};
+
 struct event {
 	enum event_kind kind;
 	uint64_t now_ms;			/* CLOCK_BOOTTIME */
@@ -76,6 +89,7 @@ struct event {
 		const Wire__AgentNews *news;
 		struct event_reply reply;
 		struct event_client client;
+		struct event_load_seeds seeds;
 	};
 };
 

@@ -29,7 +29,9 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/guest.def \
 	%D%/guest.h \
 	%D%/load.def \
+	%D%/history.def \
 	%D%/load.h \
+	%D%/history.h \
 	%D%/maintain.def \
 	%D%/maintain.h \
 	%D%/marks.h \

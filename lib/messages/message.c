@@ -12,6 +12,7 @@
 #include "messages/disk_move.h"
 #include "messages/fence.h"
 #include "messages/guest.h"
+#include "messages/history.h"
 #include "messages/job.h"
 #include "messages/judge.h"
 #include "messages/load.h"

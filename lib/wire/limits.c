@@ -122,6 +122,7 @@ static const struct limit limits[] = {
 	{ "BeatsOrder", "guests", 0, 65536, false },
 	{ "Seen", "findings", 0, 512, false },
 	{ "LogPart", "gzip", 32 * 1024, 0, false },
+	{ "HistoryPart", "points", 32 * 1024, 0, false },
 	{ "FenceTarget", "told", 0, 4, false },
 	{ "Hello", "pending", 0, 2, false },
 	{ "Incident", "tries", 0, 16, false },

@@ -92,6 +92,7 @@ enum feature {
 	FEATURE_DOWN_ENDS_BACKUP = 3,	/* a backup does not await the merge of a VM that is down */
 	FEATURE_TUNING = 3,		/* records have queues, MTUs and pinned CPUs */
 	FEATURE_JOBS = 3,		/* long commands of clusterctl are operations */
+	FEATURE_HISTORY = 3,		/* a daemon that knows this level shares its load history */
 	FEATURE_ARBITER = 3,		/* migrations have causes, and optional ones give way */
 	FEATURE_WAIT_LIMITS = 3,	/* a VM has its own limits for waiting */
 };
