@@ -8,6 +8,7 @@
 noinst_LIBRARIES += %D%/libclusterctl.a
 %C%_libclusterctl_a_SOURCES = \
 	%D%/cmd/key.c \
+	%D%/cmd/load_history.c \
 	%D%/cmd/maintain.c \
 	%D%/cmd/maintain_start.c \
 	%D%/cmd/relay.c \

@@ -40,6 +40,20 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl node show n1",
 	},
 	{
+		.words = "node load-history",
+		.role = ROLE_READER,
+		.args = { { "NAME", CLI_NODE, CLI_ONE } },
+		.options = { { "last", "TIME", "period to show, up to 366d (default 24h)",
+			       CLI_TIME } },
+		.run = cmd_node_load_history,
+		.brief = "show a node's load over time",
+		.help = "Shows a node's CPU load, free memory and network traffic over time, "
+			"and the share of time spent waiting for a CPU or for memory. Each row is "
+			"an average; a dash means that the load is unknown. With --json, it prints "
+			"every recorded value.",
+		.example = "  clusterctl node load-history n1 --last 7d",
+	},
+	{
 		.words = "node drain",
 		.role = ROLE_OPERATOR,
 		.plan_role = ROLE_READER,

@@ -141,6 +141,20 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl vm show web1",
 	},
 	{
+		.words = "vm load-history",
+		.role = ROLE_READER,
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.options = { { "last", "TIME", "period to show, up to 366d (default 24h)",
+			       CLI_TIME } },
+		.run = cmd_vm_load_history,
+		.brief = "show a VM's load over time",
+		.help = "Shows a VM's CPU, memory, disk and network usage over time, "
+			"and the share of time spent waiting for a CPU or for memory. Each row is "
+			"an average; a dash means that the load is unknown. With --json, it prints "
+			"every recorded value.",
+		.example = "  clusterctl vm load-history web1 --last 7d",
+	},
+	{
 		.words = "vm start",
 		.role = ROLE_OPERATOR,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },

@@ -883,6 +883,29 @@ static void test_follow(void)
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
 }
 
+#define TEN_GAPS "null,null,null,null,null,null,null,null,null,null,"
+
+static void test_load_history(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "node load-history n1 --last 1h",
+		  .script = { { "{\"do\":\"history\",\"node\":\"n1\",\"range_s\":3600}",
+				{ OK("{\"step_ms\":60000,\"end_ms\":5580000,\"cpu\":[100,null,300,"
+				     TEN_GAPS TEN_GAPS TEN_GAPS "0],\"disk_kib_s\":[]}") } } },
+		  .out = "01:00:00  20.0 %   30.0 %\n1970-01-01 01:05:00       -        -\n",
+		  .not_out = "DISKS" },
+		{ .line = "vm load-history a",
+		  .script = { { "{\"do\":\"history\",\"name\":\"a\",\"range_s\":86400}",
+				{ OK("{\"cpu\":[],\"not_recorded\":\"full\"}") } } },
+		  .err = "for a in this period.\nThis node cannot record all of the load history: "
+			 "full." },
+		{ .line = "vm load-history a --last 367d", .exit = EXIT_USAGE,
+		  .err = "from 1m to 366d" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
 UNIT_MAIN("clusterctl/run", { "lists", test_lists }, { "order", test_order },
 	  { "errors", test_errors },
 	  { "hints", test_hints },
@@ -890,6 +913,7 @@ UNIT_MAIN("clusterctl/run", { "lists", test_lists }, { "order", test_order },
 	  { "console", test_console }, { "no-daemon", test_no_daemon },
 	  { "status", test_status },
 	  { "follow", test_follow },
+	  { "load-history", test_load_history },
 	  { "without-quorum", test_without_quorum },
 	  { "terminal", test_terminal },
 	  { "quorum-awaited", test_quorum_awaited })
