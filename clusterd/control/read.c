@@ -248,16 +248,19 @@ static int page_settings(struct read_request *reading, const struct view_source 
 	uint32_t level = feature_level(source->state);
 
 	for (size_t i = 0; i < settings_n; i++) {
-		bool set = state_get(source->state, WIRE__TABLE__TABLE_SETTING, i + 1) != NULL;
+		const Wire__Setting *set =
+			state_get(source->state, WIRE__TABLE__TABLE_SETTING, i + 1);
 		const char *value = state_setting(source->state, (enum setting_id)i);
 
 		if (!setting_is_public(&settings[i], level))
 			continue;
-		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:b, s:s, s:s}",
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:s}",
 						      "name", settings[i].name,
 						      "value", value ? value : "",
 						      "default", settings[i].value,
-						      "set", set, "unit", settings[i].unit,
+						      "set", set != NULL,
+						      "preset", set && set->is_preset,
+						      "unit", settings[i].unit,
 						      "help", settings[i].help));
 	}
 	*ret_data = list;

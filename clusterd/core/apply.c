@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/spelling.h"
 #include "clusterd/core/balance/apply_balance.h"
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/job/apply_job.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
@@ -407,6 +408,9 @@ void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next)
 void apply_vm_op_end(struct apply *apply, Wire__Vm *vm, Wire__Operation__Outcome outcome,
 		     const char *text)
 {
+	if (outcome == WIRE__OPERATION__OUTCOME__DONE &&
+	    arbiter_cause(apply->state, vm) == MOVE_CAUSE(ADMINISTRATOR))
+		apply_arbiter_hold(apply, vm, state_operation(apply->state, vm->op)->to);
 	if (apply_op_running(apply, vm->op))
 		apply_op_end(apply, vm->op, outcome, "%s", text);
 	vm->op = 0;

@@ -29,6 +29,8 @@ struct pending {
 	bool vouches;			/* that may be why no epoch is open (two_node_fence.h) */
 	bool vouched;			/* that was taken: one may be opened by it */
 	bool heard;			/* that node was, since: it is not off */
+	uint64_t vm;			/* that the command needs for itself; 0: none */
+	bool may_cancel, has_waited;	/* about an optional migration of that VM */
 	char *warning;			/* goes with an answer that is good; NULL: there is none */
 };
 

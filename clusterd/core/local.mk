@@ -362,6 +362,7 @@ unit_tests += tests/unit/clusterd/core/state/test_write_behind
 tests_unit_clusterd_core_state_test_write_behind_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/test_digest_vote
 tests_unit_clusterd_core_test_digest_vote_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/balance/test_preset
 unit_tests += tests/unit/clusterd/core/balance/test_arbiter
 tests_unit_clusterd_core_balance_test_arbiter_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/balance/test_pressure

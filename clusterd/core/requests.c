@@ -33,6 +33,7 @@ enum {
 	OUTCOME_MS = 20000,		/* and so long for its command to be applied */
 	BARRIER_MS = 1500,		/* libvirt's hook waits for 2 s (agents/hook/main.c) */
 	ON_RECORD_MS = 4500,		/* the longest wait for a loss to be on record */
+	GIVE_WAY_MS = 10000,		/* and for an optional migration to end */
 	JUDGED_MAX = 4,			/* in one step, for each may take some ms */
 };
 
@@ -471,6 +472,43 @@ static bool prepare_pending(struct core *core, struct pending *pending, struct u
 	return false;
 }
 
+/* The name of the VM, for commands that are refused while it migrates; else NULL. */
+static const char *claimed_vm_name(const Wire__Command *command)
+{
+	switch (command->body_case) {
+	case WIRE__COMMAND__BODY_VM_WANT:
+		return command->vm_want->name;
+	case WIRE__COMMAND__BODY_VM_MOVE:
+		return command->vm_move->name;
+	case WIRE__COMMAND__BODY_VM_EDIT:
+		return command->vm_edit->name;
+	case WIRE__COMMAND__BODY_VM_CHANGE:
+		return command->vm_change->name;
+	case WIRE__COMMAND__BODY_VM_REMOVE:
+		return command->vm_remove->name;
+	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
+		return command->snapshot_ask->name;
+	case WIRE__COMMAND__BODY_DISK_MOVE_ASK:
+		return command->disk_move_ask->name;
+	default:
+		return NULL;
+	}
+}
+
+static void note_claim(const struct core *core, Wire__Command *command, struct pending *pending)
+{
+	const char *name = claimed_vm_name(command);
+	const Wire__Vm *vm = name ? state_vm_named(core->state, name) : NULL;
+
+	pending->vm = vm ? vm->id : 0;
+	/* A plan changes nothing, so it only waits. */
+	pending->may_cancel = !pending->plan;
+	if (command->body_case != WIRE__COMMAND__BODY_VM_MOVE)
+		return;
+	pending->may_cancel &= !command->vm_move->plan;
+	command->vm_move->cause = MOVE_CAUSE(UNSTATED);
+}
+
 void requests_take(struct core *core, const struct event_client *client, struct update *update)
 {
 	Wire__Command *command;
@@ -490,6 +528,7 @@ void requests_take(struct core *core, const struct event_client *client, struct 
 	pending->since_ms = core->now_ms;
 	pending->barrier = command->body_case == WIRE__COMMAND__BODY_NOOP;
 	pending->plan = client->plan;
+	note_claim(core, command, pending);
 	if (command->body_case == WIRE__COMMAND__BODY_NODE_DEAD) {
 		const Wire__Node *node = state_node_named(core->state, command->node_dead->name);
 
@@ -531,7 +570,7 @@ static uint64_t limit_of(const struct pending *pending)
 {
 	if (pending->barrier)
 		return BARRIER_MS;
-	return pending->epoch ? OUTCOME_MS : NO_EPOCH_MS;
+	return pending->epoch || pending->has_waited ? OUTCOME_MS : NO_EPOCH_MS;
 }
 
 /*
@@ -568,6 +607,26 @@ static bool is_too_early(const struct core *core, const struct pending *pending,
 	return node->state == WIRE__NODE__STATE__UP && !is_heard(core, pending->node);
 }
 
+/* A request is not refused for a migration that nobody has asked for: that one is cancelled. */
+static bool awaits_balancer(struct core *core, struct pending *pending, struct update *update)
+{
+	const Wire__Vm *vm = pending->vm ? state_vm(core->state, pending->vm) : NULL;
+	Wire__BalanceStep step = WIRE__BALANCE_STEP__INIT;
+
+	if (!vm || core->now_ms >= pending->since_ms + GIVE_WAY_MS ||
+	    !(arbiter_has_vm(core->state, vm) ||
+	      (pending->has_waited && vm_phase_moving((enum vm_phase)vm->phase))))
+		return false;
+	step.what = WIRE__BALANCE_STEP__WHAT__GIVE_WAY;
+	step.op = vm->op;
+	step.node = vm->from;
+	if (!pending->has_waited && pending->may_cancel && !core_is_ending(core, vm->id))
+		core_propose_body(core, &step.base, update);
+	pending->has_waited = true;
+	update_wake(update, pending->since_ms + GIVE_WAY_MS);
+	return true;
+}
+
 void requests_run(struct core *core, struct update *update)
 {
 	bool open = core->standing.ready && (digest_vote_trusted(core) || core->digests.disputed);
@@ -588,6 +647,8 @@ void requests_run(struct core *core, struct update *update)
 			request_vouch_for_peer(core, pending, update);
 		/* Many may have waited for the epoch: the others have their turn at once. */
 		judge = open && !pending->prepared && !is_too_early(core, pending, update);
+		if (judge && awaits_balancer(core, pending, update))
+			continue;
 		if (judge && judged++ >= JUDGED_MAX) {
 			update_wake(update, core->now_ms);
 			continue;

@@ -221,7 +221,8 @@ static bool takes_change_now(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = state_node(state, vm->owner);
 
-	return vm->phase == WIRE__VM__PHASE__RUN && vm->wanted == WIRE__VM__WANTED__RUNNING &&
+	return (vm->phase == WIRE__VM__PHASE__RUN || arbiter_has_vm(state, vm)) &&
+	       vm->wanted == WIRE__VM__WANTED__RUNNING &&
 	       vm->seen == WIRE__VM__SEEN__ACTIVE && vm->action == WIRE__VM__ACTION__NO_ACTION &&
 	       !vm->queued && !vm->unmanaged && owner && owner->state == WIRE__NODE__STATE__UP &&
 	       owner_changes_media(state, vm);

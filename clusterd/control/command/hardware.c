@@ -169,7 +169,8 @@ int command_discard_edit(struct command_builder *builder)
 		return error;
 	if ((!changing.runs && !vm->image[0]) || !vm->pending_restart || !vm->live)
 		return REFUSE(builder, "wrong-state", MSG_VM_NO_EDIT_WAITS, vm->name);
-	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
+	if ((vm->phase != WIRE__VM__PHASE__RUN && !arbiter_has_vm(builder->source->state, vm)) ||
+	    vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED)
 		return REFUSE(builder, "wrong-state", MSG_VM_DISCARD_NOT_RUNNING, vm->name);
 	if (edit_avoids_loss(builder->source->state, vm, loss, sizeof(loss)))

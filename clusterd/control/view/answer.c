@@ -114,6 +114,7 @@ static const struct view_field setting_fields[] = {
 	{ "value", TEXT, "its value" },
 	{ "default", TEXT, "its default" },
 	{ "set", BOOLEAN, "it was set explicitly, even if to the default" },
+	{ "preset", BOOLEAN, "`clusterctl create` has set it, and no administrator since" },
 	{ "unit", TEXT, "its unit" },
 	{ "help", TEXT, "what it does" },
 	{ 0 },

@@ -159,11 +159,14 @@ void apply_arbiter_note(struct apply *apply, Wire__Vm *vm, const Wire__VmMove *m
 	if (move->relief && arbiter_is_optional(op->cause))
 		record_message((ProtobufCMessage **)&op->relief, &move->relief->base);
 	apply_commit(apply, op);
-	if (op->cause != MOVE_CAUSE(ADMINISTRATOR))
-		return;
-	vm->held_on = move->to;
+	if (op->cause == MOVE_CAUSE(ADMINISTRATOR))
+		apply_comeback_end(apply, vm->owner);
+}
+
+void apply_arbiter_hold(const struct apply *apply, Wire__Vm *vm, uint32_t node)
+{
+	vm->held_on = node;
 	vm->held_ms = apply->clock_ms;
-	apply_comeback_end(apply, vm->owner);
 }
 
 /* ---- what the leader finds out afterwards ---- */
@@ -173,7 +176,8 @@ static bool give_way(struct apply *apply, const Wire__Operation *op)
 	const Wire__Vm *record = state_vm(apply->state, op->vm);
 	char room[ARBITER_WHY_SIZE];
 	const char *why = record && record->op == op->id
-				  ? arbiter_gives_way(apply->state, apply->clock_ms, record, room)
+				  ? arbiter_gives_way(apply->state, apply->clock_ms, record,
+						      apply->command->balance_step->node, room)
 				  : NULL;
 	Wire__Vm *vm;
 

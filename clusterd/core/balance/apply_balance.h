@@ -15,5 +15,7 @@ void apply_unrest_follow(struct apply *apply);
 bool apply_arbiter_allows(struct apply *apply, const Wire__Vm *vm, const Wire__VmMove *move);
 /* The VM's new operation is this migration: records its cause, and what follows from that. */
 void apply_arbiter_note(struct apply *apply, Wire__Vm *vm, const Wire__VmMove *move);
+/* An administrator has chosen this node for the VM. */
+void apply_arbiter_hold(const struct apply *apply, Wire__Vm *vm, uint32_t node);
 
 #endif

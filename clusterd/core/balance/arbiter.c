@@ -2,6 +2,7 @@
 #include "clusterd/core/balance/arbiter.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "clusterd/core/maintain/maintenance.h"
@@ -15,12 +16,19 @@
 #define UNREST(kind) WIRE__UNREST__KIND__##kind
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
+enum { BACKUP_WAITS_MS = 3 * MINUTE_MS, FAILURES_MAX = 3, FAILURES_MS = 6 * HOUR_MS };
 
 Wire__VmMove__Cause arbiter_cause(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__Operation *op = vm->op ? state_operation(state, vm->op) : NULL;
 
 	return op ? op->cause : MOVE_CAUSE(UNSTATED);
+}
+
+bool arbiter_has_vm(const struct state *state, const Wire__Vm *vm)
+{
+	return arbiter_is_optional(arbiter_cause(state, vm)) &&
+	       vm_phase_moving((enum vm_phase)vm->phase);
 }
 
 const char *arbiter_format_left(char *room, uint64_t ms)
@@ -155,20 +163,57 @@ uint64_t arbiter_busy_nodes(const struct state *state)
 	return nodes;
 }
 
-const char *arbiter_gives_way(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
-			      char room[ARBITER_WHY_SIZE])
+/* A drain would only begin the same copy again, unless other VMs or a deadline wait for it. */
+static bool serves_drain(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__Node *source = state_node(state, vm->from);
+
+	return source && source->drain && !source->drain->until_ms && !state_cluster(state)->halt;
+}
+
+const char *arbiter_gives_way(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
+			      bool is_needed, char room[ARBITER_WHY_SIZE])
+{
+	const Wire__Node *to = state_node(state, vm->to);
 	struct queue_load load;
 
-	/* The drain of its source would only begin the same copy again. */
-	if (vm->phase != WIRE__VM__PHASE__COPYING || vm->cancel || !source || source->drain ||
-	    !arbiter_is_optional(arbiter_cause(state, vm)))
+	if (vm->phase != WIRE__VM__PHASE__COPYING || vm->cancel || !arbiter_has_vm(state, vm))
 		return NULL;
 	queue_load(state, &load);
-	if ((load.to_leave & plan_bit(vm->from)) || (load.to_come & plan_bit(vm->to)))
+	if (is_needed || (load.to_leave & plan_bit(vm->from)) || (load.to_come & plan_bit(vm->to)))
 		return MSG_ARBITER_OUTRANKED;
-	return arbiter_brake(state, clock_ms, room);
+	if (vm->no_balance || !vm_allows_node(vm, vm->to) || (to && to->drained && !to->drain) ||
+	    strcmp(state_setting(state, SET_BALANCE_MODE), "automatic") != 0)
+		return MSG_ARBITER_UNWANTED;
+	/* A backup fails after ten minutes of waiting. Most migrations are over much sooner. */
+	if (vm->backup && vm->backup->job &&
+	    clock_ms > state_operation(state, vm->op)->clock_ms + BACKUP_WAITS_MS)
+		return MSG_ARBITER_BACKUP_WAITS;
+	return serves_drain(state, vm) ? NULL : arbiter_brake(state, clock_ms, room);
+}
+
+uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms, uint64_t *ret_flapping)
+{
+	unsigned failures[PLAN_NODES + 1] = { 0 };
+	uint64_t nodes = 0;
+
+	*ret_flapping = 0;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_OPERATION); i++) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (!op->cause || !plan_bit(op->to) || clock_ms > op->clock_ms + FAILURES_MS)
+			continue;
+		if (op->cause == MOVE_CAUSE(UPLINK) &&
+		    arbiter_left_ms(state, SET_BALANCE_PROBATION_S, op->clock_ms, clock_ms))
+			*ret_flapping |= plan_bit(op->node);
+		if (op->outcome == WIRE__OPERATION__OUTCOME__DONE)
+			failures[op->to] = 0;
+		failures[op->to] += op->outcome == WIRE__OPERATION__OUTCOME__FAILED &&
+				    arbiter_is_optional(op->cause);
+	}
+	for (uint32_t id = 1; id <= PLAN_NODES; id++)
+		nodes |= failures[id] >= FAILURES_MAX ? plan_bit(id) : 0;
+	return nodes;
 }
 
 /* ---- one VM ---- */

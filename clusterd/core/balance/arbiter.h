@@ -30,6 +30,9 @@ static inline bool arbiter_is_optional(Wire__VmMove__Cause cause)
 	return cause >= MOVE_CAUSE(RULE);
 }
 
+/* Whether the VM is in an optional migration. */
+bool arbiter_has_vm(const struct state *state, const Wire__Vm *vm);
+
 /* What keeps the cluster busy at this moment. */
 Wire__Unrest__Kind arbiter_unrest(const struct state *state);
 /* The rest of a pause that an administrator has ordered; 0: there is none. */
@@ -46,9 +49,18 @@ unsigned arbiter_budget(const struct state *state, uint64_t clock_ms, Wire__VmMo
 
 /* The nodes that migrate or restart VMs, or for which a migration waits. */
 uint64_t arbiter_busy_nodes(const struct state *state);
-/* Returns NULL, or a clause that says why the VM's optional migration is to be cancelled. */
+/*
+ * Returns NULL, or a clause that says why the VM's optional migration is to be cancelled.
+ * is_needed: a request or a more urgent plan waits for it, which no record shows.
+ */
 const char *arbiter_gives_way(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
-			      char room[ARBITER_WHY_SIZE]);
+			      bool is_needed, char room[ARBITER_WHY_SIZE]);
+/*
+ * The nodes to which the last optional migrations have all failed. ret_flapping: those that VMs
+ * have lately left for a lost uplink.
+ */
+uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms,
+			       uint64_t *ret_flapping);
 
 /*
  * Returns NULL, or a clause that says why the VM takes part in no optional migration now. Without

@@ -52,16 +52,18 @@ enum { BALANCE_MOVES_MAX = 16, BALANCE_FINDINGS_MAX = 32 };
 
 struct balance_decision {
 	char waits[ARBITER_WHY_SIZE];	/* why optional migrations wait; "": they do not */
-	/* The most important one is first. No two share a node, so all can begin at once. */
+	bool is_held;			/* all of them wait, so the moves are only advice */
+	/* The most important one is first. Moves that are no advice can all begin at once. */
 	struct balance_move moves[BALANCE_MOVES_MAX];
 	struct balance_finding findings[BALANCE_FINDINGS_MAX];
 	size_t moves_n, findings_n;
 	uint64_t have_share;		/* nodes that wanted theirs (comeback.h) */
+	uint64_t outranked;		/* the VM whose migration is in the way; 0: none */
 };
 
-/* explains: there are findings while migrations wait, and about rules and shares, too. */
+/* explains: there are findings about rules and shares, too. */
 void balance_decide(const struct balance_view *view, bool explains, struct balance_decision *ret);
-/* Returns only the moves of a decision. */
+/* Returns only the moves of a decision, and none if they are held back. */
 size_t balance_moves(const struct balance_view *view, struct balance_move *ret, size_t max);
 
 #endif

@@ -82,7 +82,7 @@ void apply_comeback_resume(struct apply *apply, Wire__Node *node)
 {
 	if (!apply_has(apply, FEATURE_ARBITER))
 		return;
-	/* Patching is no verdict on the hardware, and puts the VMs back where they were. */
+	/* Patching is no verdict on the hardware. */
 	if (maintenance_has_work(maintenance_of(apply->state), (uint32_t)node->id))
 		return;
 	node->crashes = 0;

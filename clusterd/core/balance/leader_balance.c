@@ -49,7 +49,7 @@ static void balance_propose_step(struct core *core, Wire__BalanceStep__What what
 
 	step.what = what;
 	step.op = op;
-	*(op ? &step.measured : &step.node) = value;
+	*(what == WIRE__BALANCE_STEP__WHAT__MEASURED ? &step.measured : &step.node) = value;
 	core_propose_body(core, &step.base, update);
 }
 
@@ -73,7 +73,7 @@ static void balance_tell(struct core *core, enum balance_topic topic, uint32_t n
 	core_propose_body(core, &note.base, update);
 }
 
-static void balance_advise(struct core *core, const struct balance_move *move,
+static void balance_advise(struct core *core, const struct balance_move *move, const char *held,
 			   struct update *update)
 {
 	const char *vm = state_vm(core->state, move->vm)->name;
@@ -81,8 +81,7 @@ static void balance_advise(struct core *core, const struct balance_move *move,
 	_cleanup_(freep) char *text =
 		balance_mode(core->state) == BALANCE_RECOMMEND
 			? mem_printf(MSG_VM_ADVICE, vm, to, "", move->why, vm, to)
-			: mem_printf(MSG_ARBITER_ADVICE, vm, to, move->why, vm, to,
-				     balance_why_not_automatic(core->state));
+			: mem_printf(MSG_ARBITER_ADVICE, vm, to, move->why, vm, to, held);
 
 	balance_tell(core, balance_is_for_pressure(move->cause) ? BALANCE_TOPIC_PRESSURE
 								: BALANCE_TOPIC_ORDER,
@@ -110,7 +109,7 @@ static void balance_watch_one(struct core *core, const struct balance_view *view
 
 	if (op->outcome == WIRE__OPERATION__OUTCOME__RUNNING) {
 		if (vm && !core_is_ending(core, vm->id) &&
-		    arbiter_gives_way(core->state, view->clock_ms, vm, room))
+		    arbiter_gives_way(core->state, view->clock_ms, vm, false, room))
 			balance_propose_step(core, WIRE__BALANCE_STEP__WHAT__GIVE_WAY, op->id, 0,
 					     update);
 		return;
@@ -151,11 +150,19 @@ static void balance_act(struct core *core, struct update *update)
 {
 	_cleanup_(freep) struct balance_decision *decision = mem_new(struct balance_decision);
 	struct balance_view view = core_balance(core);
+	const char *held = balance_why_not_automatic(core->state);
+	const Wire__Vm *outranked;
 
 	balance_decide(&view, false, decision);
+	if (!held && decision->is_held)
+		held = decision->waits;
+	outranked = decision->outranked ? state_vm(core->state, decision->outranked) : NULL;
+	if (outranked && !core_is_ending(core, outranked->id))
+		balance_propose_step(core, WIRE__BALANCE_STEP__WHAT__GIVE_WAY, outranked->op,
+				     outranked->from, update);
 	for (size_t i = 0; i < decision->moves_n; i++)
-		if (balance_why_not_automatic(core->state))
-			balance_advise(core, &decision->moves[i], update);
+		if (held)
+			balance_advise(core, &decision->moves[i], held, update);
 		else
 			balance_propose_move(core, &decision->moves[i], update);
 	for (uint64_t left = decision->have_share; left; left &= left - 1)

@@ -25,6 +25,7 @@ static const Wire__Vm *vm_at(const struct order *order, uint32_t at)
 void order_init(struct order *order, const struct balance_view *view)
 {
 	char room[ARBITER_WHY_SIZE];
+	uint64_t flapping;
 
 	*order = (struct order){ .view = view };
 	projected_make(view->state, view->loads, view->ready, &order->projected);
@@ -36,6 +37,8 @@ void order_init(struct order *order, const struct balance_view *view)
 		    !comeback_distrust(view->state, view->clock_ms, node, room))
 			order->targets |= left & -left;
 	}
+	order->failing = arbiter_failing_nodes(view->state, view->clock_ms, &flapping);
+	order->targets &= ~order->failing & ~flapping;
 }
 
 void order_done(struct order *order)
@@ -83,6 +86,14 @@ static uint32_t count_unprotected(struct order *order)
 	return (uint32_t)most;
 }
 
+/* A node without memory kills guests now, which is worse than a risk for later. */
+static bool outranks_headroom(const struct state *state, Wire__VmMove__Cause cause)
+{
+	return cause == MOVE_CAUSE(RULE) ||
+	       (cause == MOVE_CAUSE(MEMORY) &&
+		strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "refuse") != 0);
+}
+
 bool order_accept(struct order *order, const struct balance_move *move)
 {
 	struct assignment *assignment = order->projected.assignment;
@@ -93,8 +104,7 @@ bool order_accept(struct order *order, const struct balance_move *move)
 	learn_sets(order);
 	evaluations = assignment->evaluations;
 	assignment_set(assignment, at, plan_bit(move->to));
-	/* A mandatory rule ranks above failover capacity. */
-	keeps = move->cause == MOVE_CAUSE(RULE) ||
+	keeps = outranks_headroom(order->view->state, move->cause) ||
 		repair_keeps_headroom(assignment, order->sets, order->sets_n);
 	if (!keeps)
 		assignment_set(assignment, at, was);
@@ -104,9 +114,9 @@ bool order_accept(struct order *order, const struct balance_move *move)
 	return keeps;
 }
 
-bool order_is_spent(const struct order *order)
+bool order_is_spent(const struct order *order, unsigned percent)
 {
-	return order->work >= WORK_MAX;
+	return order->work * 100 >= (uint64_t)WORK_MAX * percent;
 }
 
 /* ---- the next migration ---- */
@@ -278,7 +288,9 @@ static uint64_t nodes_ever(void *userdata, uint32_t at)
 
 	for (size_t i = 0; i < vm->n_possible_owners; i++)
 		nodes |= plan_bit(vm->possible_owners[i]);
-	return vm->no_balance || vm->no_ha || vm->drain != WIRE__VM__DRAIN__LIVE ? 0 : nodes;
+	if (vm->no_balance || vm->no_ha || vm->unmanaged || vm->drain != WIRE__VM__DRAIN__LIVE)
+		return 0;
+	return nodes;
 }
 
 static bool can_get_share(struct order *order, const struct movable *movable, uint32_t node)
@@ -308,6 +320,10 @@ static bool node_finding(struct order *order, const struct movable *movable, uin
 	*ret = (struct balance_finding){ .node = id };
 	if (comeback_distrust(order->view->state, order->view->clock_ms, node, ret->text))
 		return true;
+	if (order->failing & plan_bit(id)) {
+		snprintf(ret->text, sizeof(ret->text), MSG_ARBITER_KEEPS_FAILING, node->name);
+		return true;
+	}
 	snprintf(ret->text, sizeof(ret->text), MSG_ARBITER_NO_SHARE, node->name, node->name);
 	return lacks_share && !can_get_share(order, movable, id);
 }

@@ -15,6 +15,7 @@ struct order {
 	const struct balance_view *view;
 	struct projected_usage projected;
 	uint64_t targets;		/* nodes that may get optional migrations */
+	uint64_t failing;		/* arbiter_failing_nodes() */
 	struct failover_set *sets;	/* before any planned move; NULL: not looked at yet */
 	size_t sets_n;
 	uint64_t work;			/* restarts that were planned to check moves */
@@ -32,8 +33,8 @@ bool order_next(struct order *order, Wire__VmMove__Cause cause, const struct mov
  * longer have the capacity for a failure that it has now.
  */
 bool order_accept(struct order *order, const struct balance_move *move);
-/* Whether so many moves were checked that the daemon should not wait for more. */
-bool order_is_spent(const struct order *order);
+/* Whether those checks have taken that much of the work for which the daemon may wait. */
+bool order_is_spent(const struct order *order, unsigned percent);
 
 /* The nodes that want their share, and have it. */
 uint64_t order_satisfied(struct order *order);

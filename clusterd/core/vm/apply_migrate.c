@@ -532,6 +532,8 @@ static void call_off(struct apply *apply, Wire__Vm *vm)
 	const Wire__Node *source = state_node(apply->state, vm->from);
 
 	vm->cancel = true;
+	if (arbiter_has_vm(apply->state, vm))
+		apply_arbiter_hold(apply, vm, vm->from);
 	if (source && source->state == WIRE__NODE__STATE__UP)
 		apply->op = vm->op;
 	else

@@ -311,6 +311,8 @@ static bool set_prefer(struct apply *apply, Wire__Vm *vm, const char *value)
 	if (!node_list(apply, value, nodes, &n))
 		return false;
 	record_nodes(&vm->n_preferred_owners, &vm->preferred_owners, nodes, n);
+	if (vm->relieved && apply_has(apply, FEATURE_ARBITER))
+		vm->relieved->left = 0;
 	return true;
 }
 

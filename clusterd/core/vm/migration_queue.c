@@ -93,7 +93,7 @@ static uint64_t vm_memory_mib(const Wire__Vm *vm)
 }
 
 /*
- * Migrations go by the precedence of their causes, and then the small ones first. Of one cause,
+ * Migrations go by the precedence of their causes, and then the small ones first. Within a cause,
  * those that have waited for long go first, in the order in which they were asked for.
  */
 struct turn_of {

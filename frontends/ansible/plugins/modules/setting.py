@@ -33,9 +33,11 @@ def work(task: Task) -> Record:
     # YAML makes booleans of the words on and off, too.
     if isinstance(given, bool) and setting["default"] not in ("yes", "no"):
         value = "on" if given else "off"
-    if value != setting["value"]:
+    # A preset balance.mode has conditions that the same value from an administrator has not.
+    present = f"{setting['value']} (preset)" if setting.get("preset") else setting["value"]
+    if value != present:
         task.command("setting_set", value=value)
-        task.note(task.name, setting["value"], value)
+        task.note(task.name, present, value)
     return {"value": value}
 
 

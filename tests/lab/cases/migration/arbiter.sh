@@ -35,9 +35,20 @@ ctl balance status
 note "a VM stays where an administrator has put it"
 done_ ctl vm migrate three n2
 done_ ctl vm set three prefer=n1
-says "three runs on n2.*an administrator migrated it there" || fail "the status does not show the hold"
+says "three runs on n2.*an administrator chose that node" || fail "the status does not show the hold"
 always 10 "nothing else moves" moves_are 1
 done_ ctl vm set three prefer=
+
+note "two makes way for a failover of one, until a command needs it"
+set_for_now migration.bandwidth_mib_s 1
+done_ ctl vm set two balance=yes
+until_true "two is being copied" last_is "headroom running awaited"
+done_ ctl vm pause two
+until_true "the copy is cancelled" last_is "headroom cancelled unknown"
+done_ ctl vm resume two
+done_ ctl vm set two balance=no
+done_ ctl settings set migration.bandwidth_mib_s 0
+ticks_on two
 
 note "failover ignores the brake; the node gets its share after the quiet time and its probation"
 done_ ctl balance pause
@@ -47,10 +58,10 @@ until_true "three has failed over" eval 'runs_on three n1 || runs_on three n3'
 boot_all
 done_ ctl balance resume
 says "an incident has just ended" || fail "the status does not show the quiet time"
-always 10 "nothing moves after the incident" moves_are 1
+always 10 "nothing moves after the incident" moves_are 2
 set_for_now balance.quiet_s 0
 until_true "the probation is shown" says "n2 has failed recently"
-always 10 "nothing moves during the probation" moves_are 1
+always 10 "nothing moves during the probation" moves_are 2
 set_for_now balance.probation_s 1
 until_true "n2 gets its share" last_is "share done measured"
 runs_on three n2

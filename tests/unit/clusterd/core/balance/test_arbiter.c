@@ -174,7 +174,10 @@ static void test_relief_of_load(void)
 	add_vm(world, "b", 256, 2);
 	add_vm(world, "c", 256, 3);
 	add_vm(world, "hot2", 256, 1);
+	set_vm(world, "hot1", "prefer", "n1");
+	set_vm(world, "hot2", "prefer", "n1");
 	hot_cpu = 3600;
+	ask(world, "balance_pause", json_pack("{s:i}", "for_s", 1800));
 	for (int i = 0; i < 60 && count_on(world, 1) == 2; i++)
 		pass(world, 1);
 	hot_cpu = 1600;
@@ -184,6 +187,11 @@ static void test_relief_of_load(void)
 	CU_ASSERT(relief->before > 700 && relief->expected > 350 && relief->expected <= 450);
 	CU_ASSERT(relief->measured >= 190 && relief->measured < 350);
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_ARBITER_RESULT), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_ARBITER_ADVICE), 1);
+	/* A calm night does not bring it back to the node that it prefers. */
+	hot_cpu = 10;
+	pass(world, 600);
+	CU_ASSERT_EQUAL(count_on(world, 1), 1);
 	world_free(world);
 }
 
@@ -247,6 +255,10 @@ static void test_hold(void)
 	world_move(world, "b", 3, WIRE__VM_MOVE__HOW__LIVE);
 	pass(world, 60);
 	CU_ASSERT(said_has(decision_of(world)->findings[0].text, SAID(MSG_ARBITER_VM_HELD)));
+	world_fail_moves(world, "no route");
+	world_move(world, "a", 2, WIRE__VM_MOVE__HOW__LIVE);
+	pass(world, 1);
+	world_fail_moves(world, NULL);
 	set_vm(world, "b", "balance", "yes");
 	pass(world, 22 * 60);
 	CU_ASSERT(world_has(world, "a", 3) && world_has(world, "b", 2));
@@ -275,26 +287,81 @@ static void test_only_precopy(void)
 	world_free(world);
 }
 
+enum disturbance { MOVE, PAUSE, DRAIN, OFF, EXCLUDE, RULE, COMMAND, DISTURBANCES };
+
+static void disturb(struct world *world, enum disturbance how)
+{
+	if (how == MOVE)
+		world_move(world, "d", 3, WIRE__VM_MOVE__HOW__LIVE);
+	else if (how == PAUSE)
+		ask(world, "balance_pause", json_pack("{s:i}", "for_s", 600));
+	else if (how == DRAIN)
+		ask_of_node(world, "node_drain", "n1");
+	else if (how == OFF)
+		world_set_cluster(world, "balance.mode", "off");
+	else if (how == EXCLUDE)
+		set_vm(world, "a", "balance", "no");
+	else if (how == RULE)
+		set_vm(world, "d", "owners", "n3");
+	else
+		world_want(world, "a", WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT(!world_verdict(world)->code);
+}
+
 static void test_gives_way(void)
 {
-	for (int pauses = 0; pauses < 2; pauses++) {
+	for (enum disturbance how = 0; how < DISTURBANCES; how++) {
 		struct world *world = world_with(4);
 
 		world_copy_slowly(world, true);
 		set_vm(world, "a", "prefer", "n2");
 		pass(world, 2);
 		CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__COPYING);
-		if (pauses)
-			ask(world, "balance_pause", json_pack("{s:i}", "for_s", 600));
-		else
-			world_move(world, "d", 3, WIRE__VM_MOVE__HOW__LIVE);
-		world_settle(world, 5000);
+		disturb(world, how);
+		pass(world, 3);
 		CU_ASSERT_EQUAL(world_events(world, 2, MSG_ARBITER_GIVES_WAY), 1);
+		CU_ASSERT_EQUAL(last_move(world, MOVE_CAUSE(PREFERENCE))->outcome,
+				WIRE__OPERATION__OUTCOME__CANCELLED);
 		world_copy_slowly(world, false);
 		pass(world, 1);
-		CU_ASSERT(world_has(world, "a", 1) && world_has(world, "d", pauses ? 1 : 3));
+		CU_ASSERT_EQUAL(world_runs(world, "d") != 1,
+				how == MOVE || how == DRAIN || how == RULE);
+		CU_ASSERT_EQUAL(!world_runs(world, "a"), how == COMMAND);
 		world_free(world);
 	}
+}
+
+static void test_broken_destination(void)
+{
+	struct world *world = world_with(9);
+
+	ask_of_node(world, "node_drain", "n3");
+	pass(world, 1);
+	world_fail_moves(world, "no route");
+	ask_of_node(world, "node_resume", "n3");
+	pass(world, 120);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_MIGRATES_LIVE, "to=n3"), 3);
+	CU_ASSERT(message_is(decision_of(world)->findings[0].text, MSG_ARBITER_KEEPS_FAILING));
+	world_fail_moves(world, NULL);
+	world_move(world, "a", 3, WIRE__VM_MOVE__HOW__LIVE);
+	pass(world, 5);
+	CU_ASSERT_EQUAL(count_on(world, 3), 3);
+	world_free(world);
+}
+
+static void test_too_large(void)
+{
+	struct world *world = world_with(1);
+
+	world_set_cluster(world, "migration.bandwidth_mib_s", "1");
+	world_set_cluster(world, "migration.max_total_s", "200");
+	set_vm(world, "a", "prefer", "n2");
+	pass(world, 5);
+	CU_ASSERT(world_has(world, "a", 1));
+	world_set_cluster(world, "migration.max_total_s", "300");
+	pass(world, 5);
+	CU_ASSERT(world_has(world, "a", 2));
+	world_free(world);
 }
 
 static void test_drain_goes_first(void)
@@ -418,4 +485,5 @@ UNIT_MAIN("clusterd/core/balance/arbiter", { "rules", test_rules },
 	  { "gives way", test_gives_way }, { "a drain goes first", test_drain_goes_first },
 	  { "budget", test_budget }, { "comeback", test_comeback },
 	  { "a reboot is no crash", test_reboot_is_no_crash }, { "headroom", test_headroom },
+	  { "a broken destination", test_broken_destination }, { "too large", test_too_large },
 	  { "older level", test_older_level })
