@@ -91,6 +91,7 @@ enum feature {
 	FEATURE_HALT_ADDS_AT_ONCE = 3,	/* nor does the adding of a VM await its start */
 	FEATURE_DOWN_ENDS_BACKUP = 3,	/* a backup does not await the merge of a VM that is down */
 	FEATURE_TUNING = 3,		/* records have queues, MTUs and pinned CPUs */
+	FEATURE_VOLUME_STATE_ONCE = 3,	/* a repeated step to a volume's state is no event */
 	FEATURE_JOBS = 3,		/* long commands of clusterctl are operations */
 	FEATURE_HISTORY = 3,		/* a daemon that knows this level shares its load history */
 	FEATURE_ARBITER = 3,		/* migrations have causes, and optional ones give way */

@@ -609,6 +609,7 @@ static void step_state(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 	Wire__Event__Severity severity = s->state == WIRE__VOLUME__STATE__FAILED
 						 ? WIRE__EVENT__SEVERITY__ERROR
 						 : WIRE__EVENT__SEVERITY__INFO;
+	bool is_repeated = volume->state == s->state && strcmp(volume->reason, s->reason) == 0;
 
 	volume->state = s->state;
 	/* A takeover ends otherwise (apply_report.c). */
@@ -622,6 +623,9 @@ static void step_state(struct apply *apply, Wire__Volume *volume, const Wire__Vo
 	if (s->state == WIRE__VOLUME__STATE__ONLINE && volume->unlisted)
 		apply_resize_ask(volume);
 	record_text(&volume->reason, s->reason);
+	/* A slow leader proposes the step again and again until it has applied the first one. */
+	if (is_repeated && apply_has(apply, FEATURE_VOLUME_STATE_ONCE))
+		return;
 	if (s->reason[0])
 		apply_event(apply, severity, 0, "storage", MSG_VOLUME_STATE_WHY, volume->name,
 			    words[s->state], s->reason);

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "clusterd/core/cluster/force.h"
 #include "clusterd/core/core_private.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/faults.h"
 #include "tests/unit/apply_fixture.h"
@@ -133,6 +134,31 @@ static struct fixture *bench_with_volume(void)
 		CU_ASSERT_EQUAL(step(fixture, STEP(ADMIT), node), 0);
 	CU_ASSERT_EQUAL(step(fixture, STEP(OWNER), 1), 0);
 	return fixture;
+}
+
+static size_t events_of_three_equal_steps(uint32_t level)
+{
+	struct fixture *fixture = bench_with_volume();
+	Wire__Cluster *cluster = record_copy(&state_cluster(fixture->state)->base);
+	size_t before = state_count(fixture->state, WIRE__TABLE__TABLE_EVENT), after;
+	struct update update;
+
+	cluster->feature_level = level;
+	update_init(&update);
+	state_put(fixture->state, WIRE__TABLE__TABLE_CLUSTER, cluster->id, &cluster->base, &update);
+	update_reset(&update);
+	record_free(cluster);
+	for (int i = 0; i < 3; i++)
+		CU_ASSERT_EQUAL(state_step(fixture, WIRE__VOLUME__STATE__ONLINE), 0);
+	after = state_count(fixture->state, WIRE__TABLE__TABLE_EVENT);
+	fixture_free(fixture);
+	return after - before;
+}
+
+static void test_repeated_state(void)
+{
+	CU_ASSERT_EQUAL(events_of_three_equal_steps(FEATURE_SECOND), 3);
+	CU_ASSERT_EQUAL(events_of_three_equal_steps(FEATURE_VOLUME_STATE_ONCE), 1);
 }
 
 /* A report about a right holds as long as that right, whatever is reported after it. */
@@ -897,4 +923,5 @@ UNIT_MAIN("clusterd/core/volume/apply_volume", { "half-made", test_half_made },
 	  { "next-dies", test_next_dies }, { "long-reason", test_long_reason },
 	  { "begin-of-dlm", test_begin_of_dlm }, { "unknown-right", test_unknown_right },
 	  { "boots", test_boots }, { "long-driver", test_long_driver },
-	  { "cut_off_and_there", test_cut_off_and_there })
+	  { "cut_off_and_there", test_cut_off_and_there },
+	  { "repeated-state", test_repeated_state })
