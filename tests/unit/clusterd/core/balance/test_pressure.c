@@ -69,7 +69,7 @@ static bool moves(uint32_t vm, uint32_t to, Wire__VmMove__Cause cause)
 	return decide() && move.vm == vm + 1 && move.to == to && move.cause == cause;
 }
 
-#define MOVES(vm, to, cause) CU_ASSERT(moves(vm, to, WIRE__VM_MOVE__CAUSE__##cause))
+#define MOVES(vm, to, cause) CU_ASSERT_FATAL(moves(vm, to, WIRE__VM_MOVE__CAUSE__##cause))
 #define STAYS(...) CU_ASSERT(!decide() && said_has(finding.text, SAID(__VA_ARGS__)))
 
 static void limit_waits(uint32_t v, uint32_t cpu, uint32_t memory)
