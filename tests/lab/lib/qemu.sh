@@ -13,7 +13,7 @@ option=
 for word; do
 	shift
 	case $option/$word in
-	-object/*'"id":"pc.ram","size":'[1-9]*)
+	-object/*'"id":"pc.ram",'*'"size":'[1-9]*)
 		behind=${word#*'"size":'}
 		size=${behind%%[!0-9]*}
 		word=${word%%'"size":'*}'"size":'$((size - less))${behind#"$size"}

@@ -1,47 +1,52 @@
-# shellcheck shell=bash disable=SC2154
-# a node that is too busy for a while: what is recommended, and a VM that leaves it by itself
+# shellcheck shell=bash disable=SC2154,SC2016
+# CPU load: a spike moves nothing, lasting overload moves one VM, and that VM does not come back
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lab: fresh
+# lab: fresh -n 2
 # set: core
-# alone: it measures the load of guests
+# alone: its guests keep the CPUs busy
 # limit: 900
 
-# The limit is between what one of them does at most and what both do. It follows their load, which is that of
-# their boots at first, and depends on the machine.
-with_limit() { # COMMAND...
-	local peak both percent
-	! "$@" || return 0
-	read -r peak both < <(ctl vm list --json |
-		field '"%d %d" % (max(v["load"]["peak"] for v in d), sum(v["load"]["cpu"] for v in d))') || return 1
-	percent=$(((peak + both) / 2 / (10 * cpus)))
-	echo "one: $peak, both: $both thousandths of a CPU; the limit is $percent %"
-	if ((4 * peak < 3 * both)) && [[ $(ctl settings get balance.high_percent) != "$percent" ]]; then
-		ctl settings set balance.high_percent 100
-		ctl settings set balance.low_percent $percent
-		ctl settings set balance.high_percent $percent
-	fi
-	sleep 1
-	return 1
-}
-has_left() { ! runs_on busy-a n1 || ! runs_on busy-b n1; }
+. "$lab_home/lib/load.sh"
 
-tell_own_load n1 n2 n3
-set_for_now balance.mode recommend
-set_for_now balance.window_s 10
-set_for_now balance.wait_percent 100
-guest_mib=256 guest_options="tick.dirty_mb_s=1000 tick.wss_mb=32" add_on busy-a n1
-guest_mib=256 guest_options="tick.dirty_mb_s=1000 tick.wss_mb=32" add_on busy-b n1
-set_for_now balance.low_percent 1
-set_for_now balance.high_percent 100
-cpus=$(node_of n1 'd["facts"]["cpus"]')
-limit_s=300 until_true "it is recommended" with_limit happened vm.advice
-runs_on busy-a n1 && runs_on busy-b n1 || fail "one of them was moved without leave"
+cpu_seconds() { ctl metrics | awk -v name="clusterd_vm_cpu_seconds_total{vm=\"$1\"}" '$1 == name { print int($2) }'; }
 
-note "and done, if that is set"
-set_for_now balance.mode automatic
-limit_s=300 until_true "one of them has left n1" with_limit has_left
-until_true "busy-a has arrived" settled busy-a
-until_true "busy-b has arrived" settled busy-b
-ticks_on busy-a
-ticks_on busy-b
-equal "migrations for that" 1 "$(count_events vm.migrates-live,vm.migrates-quick by:vm.balance,why:balance.busy,node=n1)"
+prepare_balancer
+place_on n1 steady
+place_on n1 rising
+
+note "thresholds that contradict each other, also by a default"
+refused 1 "lower balance.low_percent first" ctl settings set balance.high_percent 60
+done_ ctl settings set balance.high_percent 90
+done_ ctl settings set balance.low_percent 85
+refused 1 "cannot be 80 while balance.low_percent is 85" ctl settings set balance.high_percent default
+done_ ctl settings set balance.low_percent default
+done_ ctl settings set balance.high_percent default
+
+note "a spike"
+await_boots
+start_loop steady
+pass_windows 1
+give_cpus n1 2
+done_ ctl settings set balance.mode automatic
+used=$(cpu_seconds rising)
+tell_guest rising 'while :; do :; done & sleep 4; kill $!'
+pass_windows 2
+(($(cpu_seconds rising) >= used + 3)) || fail "the spike was not measured"
+equal "migrations after a spike" "" "$(causes)"
+
+note "severe overload is relieved long before a window of the usual length is full"
+done_ ctl settings set balance.window_s default
+start_loop rising
+until_true "a VM has left n1" runs_any_on n2
+find_events vm.migrates-live
+equal "migrations that name the overload" 1 "$(count_events vm.migrates-live by:vm.balance,why:balance.busy,node=n1)"
+
+note "the VM does not come back, although n1 is now the better node"
+done_ ctl settings set balance.window_s 5
+until_true "the relief is recorded" relief_came
+give_cpus n1 8
+give_cpus n2 1
+until_true "the balancer says why it stays" finding_is load.not-movable symptom:load.node-busy,node=n2
+equal "all migrations" load "$(causes)"
+for name in steady rising; do equal "boots of $name" 1 "$(boots $name)"; done
+done_ ctl balance status
