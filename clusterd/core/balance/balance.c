@@ -15,6 +15,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "clusterd/core/vm/pins.h"
 #include "messages/arbiter.h"
 
 /* To judge a VM for a node takes a microsecond or two, and the daemon waits for that. */
@@ -94,7 +95,8 @@ static void judge_reach(struct round *round, uint32_t at, struct reach *reach)
 	reach->is_judged = true;
 	if (arbiter_vm_stays(view->state, view->clock_ms, vm, NULL))
 		return;
-	for (left &= ~arbiter_nodes_left(vm, view->clock_ms); left; left &= left - 1) {
+	left &= ~arbiter_nodes_left(vm, view->clock_ms) & ~pins_rival_nodes(view->state, vm);
+	for (; left; left &= left - 1) {
 		const Wire__Node *node = state_node(view->state, plan_lowest(left));
 		uint64_t takes_s = copy_s(view, vm, plan_lowest(left));
 
