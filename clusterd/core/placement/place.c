@@ -502,33 +502,44 @@ static void explain_unplaced(const struct state *state, const struct node_usage 
 			sizeof(place->why));
 }
 
-/* VMs for which there is no room elsewhere go back to nodes that they were to avoid. */
-static void plan_again(struct assignment *assignment, struct node_usage *layout,
-		       const uint64_t *again, struct plan *plan)
+/* Lets the VMs have the nodes that they were to avoid. Returns whether any has got more. */
+static bool widen_masks(struct node_usage *layout, const uint32_t *vms, size_t n, bool move,
+			const uint64_t *again)
 {
-	uint32_t *vms = mem_new_array(uint32_t, plan->unplaced_n);
-	struct placement_place restart = { .vms = vms };
-	size_t kept = 0;
+	bool is_wider = false;
 
-	for (size_t i = 0; i < plan->unplaced_n; i++) {
-		uint32_t at = plan->unplaced[i];
+	for (size_t i = 0; i < n; i++) {
+		uint64_t *mask = move ? &layout->vms[vms[i]].moves : &layout->vms[vms[i]].starts;
 
-		if (again[at]) {
-			layout->vms[at].starts |= again[at];
-			vms[restart.vms_n++] = at;
-		} else {
-			plan->unplaced[kept++] = at;
-		}
+		is_wider |= (again[vms[i]] & ~*mask) != 0;
+		*mask |= again[vms[i]];
 	}
-	plan->unplaced_n = kept;
-	if (restart.vms_n)
-		placement_place_plan(assignment, &restart, plan);
-	free(vms);
+	return is_wider;
+}
+
+/*
+ * VMs for which there is no room elsewhere go to nodes that they were to avoid. All are planned
+ * anew, or VMs of lower priority would have taken the room there. That can displace others, so the
+ * second time no VM avoids any node.
+ */
+static void plan_again(struct assignment *assignment, struct node_usage *layout,
+		       const struct placement_place *restart, const uint64_t *again,
+		       struct plan *plan)
+{
+	for (bool is_second = false;
+	     widen_masks(layout, plan->unplaced, plan->unplaced_n, restart->move, again);
+	     is_second = true) {
+		if (is_second)
+			widen_masks(layout, restart->vms, restart->vms_n, restart->move, again);
+		plan_free(plan);
+		assignment_reset(assignment);
+		placement_place_plan(assignment, restart, plan);
+	}
 }
 
 /*
  * Asks the planner for those VMs, whose masks are in the layout. evacuees: as above; again: by
- * position, the nodes that a VM is to avoid while another has room, or NULL.
+ * position, the nodes that a VM is to avoid while another has room.
  */
 static void run_planner(const struct state *state, uint64_t ready, struct node_usage *layout,
 			const struct placement_place *restart, const struct evicted_vm *evacuees,
@@ -538,8 +549,7 @@ static void run_planner(const struct state *state, uint64_t ready, struct node_u
 	struct plan plan = { 0 };
 
 	placement_place_plan(assignment, restart, &plan);
-	if (again)
-		plan_again(assignment, layout, again, &plan);
+	plan_again(assignment, layout, restart, again, &plan);
 	for (size_t i = 0; i < plan.steps_n; i++)
 		ret_places[i] = (struct placement_request){ .vm = layout->vms[plan.steps[i].vm].vm,
 							    .node = plan.steps[i].to };
@@ -669,6 +679,7 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 		    const struct evicted_vm *evacuees, size_t n,
 		    struct placement_request *ret_places)
 {
+	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
 	uint32_t *leaving = mem_new_array(uint32_t, n);
 	struct placement_place restart = { .vms = leaving, .vms_n = n, .move = true };
 	uint64_t quarantine = in_quarantine(state);
@@ -681,10 +692,10 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 
 		node_usage_check_devices(&layout, state, evacuees[i].vm);
 		leaving[i] = node_usage_at(&layout, evacuees[i].vm->id);
-		layout.vms[leaving[i]].moves = best_of(mask, evacuees[i].avoided,
-						       uplink_lost_nodes(state, evacuees[i].vm));
-		layout.vms[leaving[i]].moves = best_of(layout.vms[leaving[i]].moves, 0,
-						       mtu_small_nodes(state, evacuees[i].vm));
+		again[leaving[i]] = best_of(mask, evacuees[i].avoided,
+					    uplink_lost_nodes(state, evacuees[i].vm));
+		layout.vms[leaving[i]].moves =
+			best_of(again[leaving[i]], 0, mtu_small_nodes(state, evacuees[i].vm));
 		if (evacuees[i].stay)
 			prefer_node(&layout.vms[leaving[i]], evacuees[i].stay);
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)
@@ -696,9 +707,10 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 		/* The room at its queued target is promised to this VM alone. */
 		layout.vms[leaving[i]].on = node_usage_on(evacuees[i].vm, NULL);
 	}
-	run_planner(state, ready, &layout, &restart, evacuees, NULL, ret_places);
+	run_planner(state, ready, &layout, &restart, evacuees, again, ret_places);
 	node_usage_done(&layout);
 	free(leaving);
+	free(again);
 }
 
 uint32_t place_one(const struct state *state, const struct loads *loads, uint64_t ready,

@@ -144,6 +144,32 @@ static void test_small_bridges(void)
 	world_free(world);
 }
 
+/* The other node with large frames is full, and the third has room for one VM. */
+static void test_last_place(void)
+{
+	for (int dies = 0; dies < 2; dies++) {
+		struct world *world = world_at(FEATURE_TUNING);
+
+		world_set_bridge(world, 1, 9000);
+		add(world, "a", JUMBO, "n2");
+		add(world, "b", "", "n2");
+		world_set(world, "a", "priority", "high");
+		world_add_vm(world, "large", 3700);
+		world_settle(world, 3000);
+		world_add_vm(world, "smaller", 3300);
+		world_settle(world, 3000);
+		CU_ASSERT(world_has(world, "large", 1) && world_has(world, "smaller", 3));
+		if (dies)
+			world_kill_node(world, 2);
+		else
+			request(world, "command", json_pack("{s:{s:{s:s,s:b}}}", "command",
+				"node_drain", "name", "n2", "shutdown", true));
+		world_settle(world, 60000);
+		CU_ASSERT_EQUAL(world_runs(world, "a"), 3);
+		world_free(world);
+	}
+}
+
 static void test_pins(void)
 {
 	struct world *world = world_at(FEATURE_TUNING);
@@ -169,4 +195,5 @@ static void test_pins(void)
 
 UNIT_MAIN("clusterd/core/vm/tuning", { "cpusets", test_cpusets }, { "digest", test_digest },
 	  { "upgrade", test_upgrade }, { "pending", test_pending },
-	  { "small bridges", test_small_bridges }, { "pins", test_pins })
+	  { "small bridges", test_small_bridges }, { "the last place", test_last_place },
+	  { "pins", test_pins })
