@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <glob.h>
-#include <net/ethernet.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,7 +80,7 @@ static uint32_t interface_mtu(const char *net, const char *name)
 uint32_t bridge_uplink_mtu(const char *net, const char *bridge)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s/brif", net, bridge);
-	uint32_t cards = 0, others = 0, own = interface_mtu(net, bridge);
+	uint32_t cards = 0, others = 0;
 	DIR *ports = opendir(path);
 
 	for (struct dirent *entry; ports && (entry = readdir(ports));) {
@@ -94,7 +93,5 @@ uint32_t bridge_uplink_mtu(const char *net, const char *bridge)
 	}
 	if (ports)
 		closedir(ports);
-	if (cards || others)
-		return cards ?: others;
-	return own && own < ETHERMTU ? ETHERMTU : own;
+	return cards ?: others;
 }

@@ -17,7 +17,7 @@ enum bridge_uplink bridge_uplink_read(const char *net, const char *bridge);
 /*
  * The largest MTU that a guest can use on the bridge; 0: unknown. This is the smallest MTU of its
  * uplinks, because the kernel checks a frame at the port by which it leaves. The bridge's own MTU
- * may follow the smallest tap, so it counts only without an uplink, and then as at least 1500.
+ * may follow the smallest tap, so it does not count, and without an uplink nothing is known.
  */
 uint32_t bridge_uplink_mtu(const char *net, const char *bridge);
 
