@@ -567,6 +567,7 @@ Wire__Verdict *apply_try(struct state *state, const Wire__Command *command)
 
 	update_init(&update);
 	state_begin(state);
+	apply_arbiter_suppose(&apply);
 	dispatch_command(&apply);
 	note_beyond(&apply);
 	if (apply.broken[0])

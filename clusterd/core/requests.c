@@ -472,41 +472,25 @@ static bool prepare_pending(struct core *core, struct pending *pending, struct u
 	return false;
 }
 
-/* The name of the VM, for commands that are refused while it migrates; else NULL. */
-static const char *claimed_vm_name(const Wire__Command *command)
-{
-	switch (command->body_case) {
-	case WIRE__COMMAND__BODY_VM_WANT:
-		return command->vm_want->name;
-	case WIRE__COMMAND__BODY_VM_MOVE:
-		return command->vm_move->name;
-	case WIRE__COMMAND__BODY_VM_EDIT:
-		return command->vm_edit->name;
-	case WIRE__COMMAND__BODY_VM_CHANGE:
-		return command->vm_change->name;
-	case WIRE__COMMAND__BODY_VM_REMOVE:
-		return command->vm_remove->name;
-	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
-		return command->snapshot_ask->name;
-	case WIRE__COMMAND__BODY_DISK_MOVE_ASK:
-		return command->disk_move_ask->name;
-	default:
-		return NULL;
-	}
-}
-
+/* A plan, a start, and a migration to where the VM is going anyway, only wait. */
 static void note_claim(const struct core *core, Wire__Command *command, struct pending *pending)
 {
-	const char *name = claimed_vm_name(command);
-	const Wire__Vm *vm = name ? state_vm_named(core->state, name) : NULL;
+	const Wire__Vm *vm = arbiter_claimed_vm(core->state, command);
+	bool moves = command->body_case == WIRE__COMMAND__BODY_VM_MOVE;
 
-	pending->vm = vm ? vm->id : 0;
-	/* A plan changes nothing, so it only waits. */
-	pending->may_cancel = !pending->plan;
-	if (command->body_case != WIRE__COMMAND__BODY_VM_MOVE)
+	if (moves)
+		command->vm_move->cause = MOVE_CAUSE(UNSTATED);
+	/* apply_try() answers other plans at once. */
+	if (!vm || (pending->plan && !moves))
 		return;
-	pending->may_cancel &= !command->vm_move->plan;
-	command->vm_move->cause = MOVE_CAUSE(UNSTATED);
+	pending->vm = vm->id;
+	pending->may_cancel = !pending->plan;
+	if (moves)
+		pending->may_cancel &= !command->vm_move->plan &&
+				       !(vm->to && command->vm_move->to == vm->to);
+	if (command->body_case == WIRE__COMMAND__BODY_VM_WANT)
+		pending->may_cancel &= command->vm_want->action ||
+				       command->vm_want->wanted != WIRE__VM__WANTED__RUNNING;
 }
 
 void requests_take(struct core *core, const struct event_client *client, struct update *update)

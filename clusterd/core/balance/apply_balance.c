@@ -169,6 +169,21 @@ void apply_arbiter_hold(const struct apply *apply, Wire__Vm *vm, uint32_t node)
 	vm->held_ms = apply->clock_ms;
 }
 
+void apply_arbiter_suppose(struct apply *apply)
+{
+	const Wire__Vm *record = arbiter_claimed_vm(apply->state, apply->command);
+	Wire__Vm *vm;
+
+	if (!record || !arbiter_has_vm(apply->state, record) ||
+	    apply->command->body_case == WIRE__COMMAND__BODY_VM_MOVE)
+		return;
+	vm = apply_edit_vm(apply, record->id);
+	vm_release(vm, vm->owner == vm->to ? vm->from : vm->to);
+	vm->phase = WIRE__VM__PHASE__RUN;
+	vm->op = vm->from = vm->to = 0;
+	apply_put(apply, vm);
+}
+
 /* ---- what the leader finds out afterwards ---- */
 
 static bool give_way(struct apply *apply, const Wire__Operation *op)

@@ -17,5 +17,7 @@ bool apply_arbiter_allows(struct apply *apply, const Wire__Vm *vm, const Wire__V
 void apply_arbiter_note(struct apply *apply, Wire__Vm *vm, const Wire__VmMove *move);
 /* An administrator has chosen this node for the VM. */
 void apply_arbiter_hold(const struct apply *apply, Wire__Vm *vm, uint32_t node);
+/* Only for a trial: the optional migration that the command would cancel has never begun. */
+void apply_arbiter_suppose(struct apply *apply);
 
 #endif

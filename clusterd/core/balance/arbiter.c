@@ -218,6 +218,35 @@ uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms, uin
 
 /* ---- one VM ---- */
 
+static const char *claimed_vm_name(const Wire__Command *command)
+{
+	switch (command->body_case) {
+	case WIRE__COMMAND__BODY_VM_WANT:
+		return command->vm_want->name;
+	case WIRE__COMMAND__BODY_VM_MOVE:
+		return command->vm_move->name;
+	case WIRE__COMMAND__BODY_VM_EDIT:
+		return command->vm_edit->name;
+	case WIRE__COMMAND__BODY_VM_CHANGE:
+		return command->vm_change->name;
+	case WIRE__COMMAND__BODY_VM_REMOVE:
+		return command->vm_remove->name;
+	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
+		return command->snapshot_ask->name;
+	case WIRE__COMMAND__BODY_DISK_MOVE_ASK:
+		return command->disk_move_ask->name;
+	default:
+		return NULL;
+	}
+}
+
+const Wire__Vm *arbiter_claimed_vm(const struct state *state, const Wire__Command *command)
+{
+	const char *name = claimed_vm_name(command);
+
+	return name ? state_vm_named(state, name) : NULL;
+}
+
 static struct offload_past past_of(const Wire__Vm *vm)
 {
 	return vm->relieved ? (struct offload_past){ vm->relieved->moved_ms, vm->relieved->times,

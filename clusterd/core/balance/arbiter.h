@@ -68,6 +68,8 @@ uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms,
  */
 const char *arbiter_vm_stays(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
 			     char *room);
+/* The VM of a command that is refused while that VM migrates; else NULL. */
+const Wire__Vm *arbiter_claimed_vm(const struct state *state, const Wire__Command *command);
 /* The nodes that the VM has left lately, and to which it does not return. */
 uint64_t arbiter_nodes_left(const Wire__Vm *vm, uint64_t clock_ms);
 /* For apply: an optional migration of the VM begins. */

@@ -317,6 +317,11 @@ static void test_gives_way(void)
 		set_vm(world, "a", "prefer", "n2");
 		pass(world, 2);
 		CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__COPYING);
+		world_only_plan(world, true);
+		disturb(world, COMMAND);
+		world_only_plan(world, false);
+		world_want(world, "a", WIRE__VM__WANTED__RUNNING);
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_ARBITER_GIVES_WAY), 0);
 		disturb(world, how);
 		pass(world, 3);
 		CU_ASSERT_EQUAL(world_events(world, 2, MSG_ARBITER_GIVES_WAY), 1);
