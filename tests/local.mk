@@ -270,5 +270,6 @@ dist-hook:
 EXTRA_DIST += %D%/bench/README.md %D%/bench/benchlib.py %D%/bench/commit %D%/bench/load
 EXTRA_DIST += %D%/bench/create
 EXTRA_DIST += %D%/bench/failover %D%/bench/migrate %D%/bench/images.py %D%/bench/volume
+EXTRA_DIST += %D%/bench/pauses.py
 EXTRA_DIST += %D%/bench/recovery %D%/bench/overload %D%/bench/protect
 EXTRA_DIST += %D%/bench/placement %D%/bench/clusters.py %D%/bench/peers.py
