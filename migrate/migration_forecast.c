@@ -15,8 +15,8 @@ enum { FIRST_PAUSE_MS = 30, LINGER_MS = 200 };
 enum { SPEED_UPDATE_MS = 250 };
 /* The very first figures are those of the buffers before the link. */
 enum { FIRST_LOOKS = 10 };
-/* The state of the devices, two commits, the end of the source, and the resume. */
-enum { HAND_OVER_MS = 100 };
+/* The state of the devices, two commits, the end of the source, and the resume: a guess. */
+enum { HAND_OVER_MS = 300 };
 
 /* a * b / c without overflow, as far as the result has room. */
 static uint64_t multiply_divide(uint64_t a, uint64_t b, uint64_t c)
@@ -71,7 +71,8 @@ void forecast(const struct forecast_input *input, struct forecast *ret)
 {
 	uint64_t left = input->memory, pause_ms = 0;
 
-	*ret = (struct forecast){ .verdict = FORECAST_GOOD };
+	*ret = (struct forecast){ .verdict = FORECAST_GOOD,
+				  .switch_ms = input->switch_ms ?: HAND_OVER_MS };
 	for (unsigned pass = 0; pass < PASSES_MAX; pass++) {
 		uint64_t took_ms = copy_ms(left, input->bandwidth), before = left;
 
@@ -96,7 +97,7 @@ void forecast(const struct forecast_input *input, struct forecast *ret)
 
 uint64_t forecast_standstill_ms(const struct forecast *forecast)
 {
-	return forecast->pause_ms + HAND_OVER_MS;
+	return forecast->pause_ms + forecast->switch_ms;
 }
 
 enum progress_verdict migration_progress_pass(struct migration_progress *progress, uint64_t now_ms,

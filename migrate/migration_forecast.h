@@ -31,6 +31,7 @@ struct forecast_input {
 	uint64_t pause_ms;		/* wanted at the end */
 	uint64_t blackout_ms;		/* the longest that is allowed */
 	uint64_t total_ms;		/* for all of it; 0: any */
+	uint64_t switch_ms;		/* that a hand-over takes here; 0: not known */
 };
 
 enum forecast_verdict {
@@ -43,6 +44,7 @@ struct forecast {
 	enum forecast_verdict verdict;
 	uint64_t copy_ms;		/* until the pause */
 	uint64_t pause_ms;		/* that it ends with */
+	uint64_t switch_ms;		/* that the hand-over adds to it */
 	uint64_t working_set;		/* bytes that were seen to change; not extrapolated */
 };
 /* The link has some bandwidth. */

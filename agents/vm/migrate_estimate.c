@@ -172,6 +172,7 @@ static struct forecast_input input_of(const Wire__DomMigrate *ask, virDomainPtr 
 		.pause_ms = ask->max_downtime_ms,
 		.blackout_ms = ask->max_blackout_ms,
 		.total_ms = ask->max_total_ms,
+		.switch_ms = ask->switch_ms,
 	};
 }
 
@@ -280,6 +281,9 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 	if (!input.dirtied_n)
 		buf_printf(text, "; the rate at which the guest changes its memory could not be "
 			   "measured");
+	if (!input.switch_ms && !is_hopeless)
+		buf_printf(text, "; the pause is a guess, because no recent live migration has "
+			   "measured a switchover");
 	if (guessed)
 		buf_printf(text,
 			   "; the link speed is a guess until a migration between these nodes "

@@ -348,6 +348,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->data_uri = fill_in(state_setting(state, SET_MIGRATION_DATA_URI),
 				    address ? address : "");
 	migrate->speed = network_speed(state, vm->owner, node);
+	migrate->switch_ms = network_switch_ms(state);
 	migrate->at_once = queue_at_once(state, vm->owner, node);
 	migrate->network = mem_strdup(state_setting(state, SET_MIGRATION_NETWORK));
 	migrate->target = mem_strdup(*migrate->network && address ? address : "");

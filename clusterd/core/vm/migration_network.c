@@ -8,6 +8,13 @@
 #include "clusterd/core/state/record.h"
 #include "messages/vm.h"
 
+enum {
+	SWITCHES = 5,
+	/* An idle guest's copy is ready within that time of its pause. More is the guest's own. */
+	READY_MS = 200,
+	SWITCH_MAX_MS = 10000, /* a longer one has waited for a service that had failed */
+};
+
 /* The node's address for migrations; NULL: it has reported none. */
 static const Wire__NetAddress *reported_address(const struct state *state, const Wire__Node *node)
 {
@@ -91,6 +98,42 @@ bool network_can_starve_corosync(const struct state *state)
 			     (!*network || text_in_network(link, network));
 	}
 	return is_shared && !has_two_links;
+}
+
+/* 0: the operation has measured none, or the clocks of its nodes contradict each other. */
+static uint32_t switch_of(const Wire__Operation *op)
+{
+	uint64_t paused_ms = op->course ? op->course->paused_ms : 0, ready_ms = 0;
+
+	if (op->kind != WIRE__OPERATION__KIND__LIVE || !paused_ms ||
+	    op->outcome != WIRE__OPERATION__OUTCOME__DONE)
+		return 0;
+	for (size_t i = 0; i < op->n_marks; i++)
+		if (message_is(op->marks[i]->what, MSG_VM_MARK_READY))
+			ready_ms = op->marks[i]->at_ms;
+	if (ready_ms < paused_ms || op->ended_ms < ready_ms ||
+	    op->ended_ms - ready_ms > SWITCH_MAX_MS)
+		return 0;
+	return (uint32_t)(op->ended_ms - ready_ms +
+			  (ready_ms - paused_ms < READY_MS ? ready_ms - paused_ms : READY_MS));
+}
+
+uint32_t network_switch_ms(const struct state *state)
+{
+	size_t position = state_count(state, WIRE__TABLE__TABLE_OPERATION), n = 0;
+	uint32_t sorted[SWITCHES] = { 0 };
+
+	while (position > 0 && n < SWITCHES) {
+		uint32_t ms = switch_of(state_at(state, WIRE__TABLE__TABLE_OPERATION, --position));
+		size_t at;
+
+		if (!ms)
+			continue;
+		for (at = n++; at > 0 && sorted[at - 1] > ms; at--)
+			sorted[at] = sorted[at - 1];
+		sorted[at] = ms;
+	}
+	return sorted[n / 2];
 }
 
 const char *network_blocked(const struct state *state, uint32_t from, uint32_t to, char *room,

@@ -26,6 +26,11 @@ uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to);
 uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to);
 /* Whether a migration could fill the only link that some node has for Corosync. */
 bool network_can_starve_corosync(const struct state *state);
+/*
+ * How long guests were paused beyond the last copy of their memory: the median of the cluster's
+ * latest live migrations; 0: none is recorded.
+ */
+uint32_t network_switch_ms(const struct state *state);
 /* NULL, or why no memory goes from one to the other: a sentence, in room. */
 const char *network_blocked(const struct state *state, uint32_t from, uint32_t to, char *room,
 			    size_t size);

@@ -13,7 +13,7 @@ moves_by() { # NAME NODE METHOD
 }
 
 add_on methods-idle n1
-has "the plan" 'using pre-copy, with a pause of [1-9][0-9][0-9] ms' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
+has "the plan" 'using pre-copy, with a pause of [1-9][0-9.]* m*s' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
 set_for_now migration.channels 3
 has "the plan" 'using multifd over 3 channels' "$(ctl vm migrate methods-idle n2 --plan 2>&1)"
 moves_by methods-idle n2 'multifd over 3 channels'
