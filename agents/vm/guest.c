@@ -218,6 +218,7 @@ static void note_absent(struct agent *agent, struct guest *guest)
 static void note_ran(struct agent *agent, struct guest *guest)
 {
 	pthread_mutex_lock(&agent->lock);
+	guest->has_run |= !guest->jobs;
 	if (!guest->move.active)
 		final_status_forget(&guest->last_word);
 	pthread_mutex_unlock(&agent->lock);

@@ -50,7 +50,7 @@ static void note_suspended(struct agent *agent, struct guest *guest, virConnectP
  */
 static void cancel_upset_move_locked(struct guest *guest, bool has_panicked)
 {
-	if (!guest->move.active || guest->move.suspended)
+	if (!guest->move.is_live_save && (!guest->move.active || guest->move.suspended))
 		return;
 	guest->move.has_panicked = has_panicked;
 	guest->move.upset = has_panicked ? "the guest crashed during the migration"
@@ -81,7 +81,7 @@ static void note_event(struct agent *agent, struct guest *guest, virConnectPtr c
 		guest->handed_over = false;
 	}
 	if (event == VIR_DOMAIN_EVENT_RESUMED)
-		guest->move.resumed = true;
+		guest->move.resumed = guest->has_run = true;
 	pthread_mutex_unlock(&agent->lock);
 }
 

@@ -63,7 +63,7 @@ static virConnectPtr connect_or_finish(struct request *request, struct libvirt_c
 
 /* The guest's state before its memory is taken away. */
 struct guest_state {
-	bool paused;
+	bool paused, runs;
 	bool ran;  /* in this life, certainly */
 	bool torn; /* see struct guest */
 	bool held; /* it cannot be told: another look hangs */
@@ -82,6 +82,7 @@ static struct guest_state look_how_it_stands(struct request *request,
 	guest_look_locked(request->agent, guest, link);
 	guest_mend_disks_locked(request->agent, guest, link);
 	guest_state.paused = guest->last.state == DOMAIN_STATE_PAUSED;
+	guest_state.runs = guest->last.state == DOMAIN_STATE_RUNNING;
 	guest_state.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
 	/* A guest that cannot be seen now has not run, as far as is known. */
 	guest_state.torn = guest->torn_id >= 0 && (guest->last.state == DOMAIN_STATE_UNKNOWN ||
@@ -783,13 +784,17 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 
 /* ---------------------------------------------------------------- by way of a file */
 
-/* After it was saved it went on, and ended in another way: the image is older than its disks. */
+/*
+ * After it was saved it went on, and ended in another way: the image is older than its disks. A
+ * live save destroys the guest itself, and an earlier agent may have ordered that.
+ */
 static bool ended_otherwise(struct agent *agent, struct guest *guest)
 {
 	bool otherwise;
 
 	pthread_mutex_lock(&agent->lock);
-	otherwise = guest->stopped >= 0 && guest->stopped != VIR_DOMAIN_EVENT_STOPPED_SAVED;
+	otherwise = guest->stopped >= 0 && guest->stopped != VIR_DOMAIN_EVENT_STOPPED_SAVED &&
+		    (guest->stopped != VIR_DOMAIN_EVENT_STOPPED_DESTROYED || guest->has_run);
 	pthread_mutex_unlock(&agent->lock);
 	return otherwise;
 }
@@ -807,7 +812,7 @@ static void give_up_save(void *context)
 	request_answer(context, &reply);
 }
 
-static void run_save(struct request *request, virConnectPtr conn, struct outcome *ret)
+static void run_save(struct request *request, virConnectPtr conn, bool live, struct outcome *ret)
 {
 	struct guest *guest = request->guest;
 	struct save_watch *watch = NULL;
@@ -815,19 +820,39 @@ static void run_save(struct request *request, virConnectPtr conn, struct outcome
 
 	if (qemu_process_find(guest->uuid, &pid) == 0)
 		watch = save_watch_begin(pid, SAVE_STALL_MINUTES * 60000, give_up_save, request);
-	saved_memory_save(conn, guest->uuid, request->body->save->path, &guest->cancel, ret);
+	saved_memory_save(conn, guest->uuid, request->body->save->path, live, &guest->cancel, ret);
 	save_watch_end(watch);
+	if (live)
+		settle_cancel(request, conn, ret);
+}
+
+/* As begin_job_locked(). */
+static int begin_save(struct request *request, bool live)
+{
+	struct guest *guest = request->guest;
+	int r;
+
+	pthread_mutex_lock(&request->agent->lock);
+	r = begin_job_locked(request);
+	if (r == 0 && live) {
+		guest->move.is_live_save = true;
+		guest->move.upset = NULL;
+		guest->move.has_panicked = guest->has_run = false;
+	}
+	pthread_mutex_unlock(&request->agent->lock);
+	return r;
 }
 
 void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
 	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths, false };
-	virConnectPtr conn = connect_if_active(request, link, look_how_it_stands(request, link));
+	struct guest_state guest_state = look_how_it_stands(request, link);
+	virConnectPtr conn = connect_if_active(request, link, guest_state);
+	bool live = ask->live && guest_state.runs;
 	struct agent *agent = request->agent;
 	struct guest *guest = request->guest;
 	struct outcome outcome;
-	int r;
 
 	if (!conn)
 		return;
@@ -837,22 +862,22 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
-	pthread_mutex_lock(&agent->lock);
-	r = begin_job_locked(request);
-	pthread_mutex_unlock(&agent->lock);
-	if (r < 0) {
+	if (begin_save(request, live) < 0) {
 		outcome_set(&outcome, OUTCOME_TIMEOUT,
 			    "the VM is still being migrated or saved; the result is not known yet");
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
-	run_save(request, conn, &outcome);
+	run_save(request, conn, live, &outcome);
 	if (outcome.code == OUTCOME_OK && ended_otherwise(agent, guest))
 		outcome_set(&outcome, OUTCOME_ABSENT,
 			    "the VM stopped without being saved");
 	pthread_mutex_lock(&agent->lock);
 	guest->jobs--;
+	guest->move.is_live_save = false;
 	pthread_mutex_unlock(&agent->lock);
+	if (live && (outcome.code == OUTCOME_FAILED || outcome.code == OUTCOME_CANCELLED))
+		note_failed(request, link, false);
 	migrate_request_finish(request, link, &outcome);
 }
 

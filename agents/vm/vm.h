@@ -48,6 +48,7 @@ enum {
 /* The events of a move away from here; they decide the hand-over. */
 struct vm_move {
 	bool active; /* libvirt's job is ours and has not returned */
+	bool is_live_save; /* instead of active; only upset and has_panicked count then */
 	bool paused_before, suspended, resumed;
 	const char *upset; /* static: what the guest did that has cancelled the move; or NULL */
 	bool has_panicked; /* that is what it did */
@@ -87,6 +88,7 @@ struct guest {
 	int shutdown;  /* the same of VIR_DOMAIN_EVENT_SHUTDOWN_... */
 	bool ending;   /* its end was ordered by us */
 	bool handed_over; /* since its last move stopped it, it has not run here, nor will it */
+	bool has_run;     /* it was seen to run, and no save of ours has begun since */
 	unsigned jobs; /* moves and saves of ours on it */
 	bool pressed; /* a call waits for what its agent does */
 	unsigned making; /* starts and restores of ours that have not come back */

@@ -246,9 +246,10 @@ static const struct cli_command commands[] = {
 		.brief = "move a VM to another node",
 		.help = "Moves a VM to NODE, or to a node that the cluster chooses. The VM keeps "
 			"running, and is paused only for a moment at the end. With --quick the VM "
-			"is paused for the whole migration; this works no matter how busy the VM "
-			"is. With --with-disks the VM's local disks are copied to the same paths "
-			"on the new node, and then deleted on the old one.",
+			"is paused until the new node has read its memory from a file; this works "
+			"no matter how busy the VM is. With --with-disks the VM's local disks are "
+			"copied to the same paths on the new node, and then deleted on the old "
+			"one.",
 		.example = "  clusterctl vm migrate web1 n2",
 	},
 	{

@@ -33,6 +33,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/late_write.h \
 	%D%/lifecycle.c \
 	%D%/lifecycle.h \
+	%D%/live_save.c \
+	%D%/live_save.h \
 	%D%/local_disk.c \
 	%D%/local_disk.h \
 	%D%/migrate.c \

@@ -19,6 +19,7 @@
 #include "migrate/libvirt/domain_state.h"
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/late_write.h"
+#include "migrate/libvirt/live_save.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 
@@ -96,14 +97,20 @@ static int make_dirs(const char *path)
 	return r < 0 ? r : make_dir(dir);
 }
 
+/* The name for a file that is not the image: no version restores it, and each one removes it. */
+static const char *draft_of(const char *path, char *out)
+{
+	snprintf(out, PATH_SIZE, "%.*s.direct", PATH_SIZE - 8, path);
+	return out;
+}
+
 /* Not every file system can be written past the page cache; libvirt fails where one cannot. */
 static bool can_write_direct(const char *path)
 {
 	char probe[PATH_SIZE];
 	int fd;
 
-	snprintf(probe, sizeof(probe), "%.*s.direct", PATH_SIZE - 16, path);
-	unlink(probe);
+	unlink(draft_of(path, probe));
 	fd = open(probe, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_DIRECT, 0600);
 	if (fd >= 0)
 		close(fd);
@@ -229,11 +236,61 @@ static int memory_save(virDomainPtr domain, const char *path)
 	return r;
 }
 
+/*
+ * The draft becomes the image while the guest is paused and libvirt has no job, so that only an
+ * order can resume it. Ending the guest first would lose its memory if we died in between.
+ */
+static enum live_save_result save_live(virDomainPtr domain, const char *path,
+				       const atomic_bool *cancel, char **ret_error)
+{
+	char draft[PATH_SIZE];
+	enum live_save_result result =
+		live_save_run(domain, draft_of(path, draft), free_bytes(path), cancel, ret_error);
+
+	if (result != LIVE_SAVE_DONE)
+		return result;
+	if (atomic_load(cancel)) {
+		*ret_error = mem_strdup("the save was cancelled");
+		return LIVE_SAVE_FAILED;
+	}
+	if (rename(draft, path) < 0) {
+		*ret_error = mem_printf("%.300s cannot be renamed: %s", draft, strerror(errno));
+		return LIVE_SAVE_FAILED;
+	}
+	/* After an error QEMU may still be ending, so the image stays, and the caller looks. */
+	virDomainDestroy(domain);
+	return LIVE_SAVE_DONE;
+}
+
+/* True: the image was written, and the guest was told to end. Else *ret_error may say why not. */
+static bool save_and_end(virDomainPtr domain, const char *path, bool live,
+			 const atomic_bool *cancel, struct halt *ret_halt, char **ret_error)
+{
+	enum live_save_result result =
+		live ? save_live(domain, path, cancel, ret_error) : LIVE_SAVE_UNFIT;
+	int r;
+
+	if (result == LIVE_SAVE_FAILED && live_save_has_paused(domain))
+		*ret_halt = (struct halt){ .ours = true, .id = virDomainGetID(domain) };
+	if (result != LIVE_SAVE_UNFIT || atomic_load(cancel))
+		return result == LIVE_SAVE_DONE;
+	r = pause_first(domain, ret_halt);
+	/* libvirt may have hung meanwhile, and the caller given up. */
+	if (r == 0 && atomic_load(cancel))
+		return false;
+	if (r == 0 && memory_save(domain, path) == 0)
+		return true;
+	*ret_error = mem_strdup(connection_error());
+	return false;
+}
+
 /* The guest is gone. The file of a failed save is of no use, and may be large. */
 static void remove_partial(const char *path)
 {
 	enum saved_memory_state state;
+	char draft[PATH_SIZE];
 
+	unlink(draft_of(path, draft));
 	if (saved_memory_look(path, &state) == 0 && state == IMAGE_PARTIAL)
 		unlink(path);
 }
@@ -258,7 +315,9 @@ static void go_on(virConnectPtr conn, const char *uuid, const char *path,
 		  const struct halt *halt)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	char draft[PATH_SIZE];
 
+	unlink(draft_of(path, draft));
 	if ((unlink(path) < 0 && errno != ENOENT) || sync_parent(path) < 0 || !halt->ours)
 		return;
 	if (connection_domain(conn, uuid, &domain) == 0 && virDomainGetID(domain) == halt->id)
@@ -286,11 +345,12 @@ static void judge_begun(virConnectPtr conn, virDomainPtr domain, const char *uui
 	outcome_set(ret, OUTCOME_FAILED, "an earlier attempt to save the VM did not stop it");
 }
 
-void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
+void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, bool live,
 		       const atomic_bool *cancel, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	_cleanup_(freep) char *error = NULL;
+	char draft[PATH_SIZE];
 	uint64_t free_before;
 	struct halt halt = { .ours = false };
 	bool saved = false;
@@ -310,19 +370,14 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 	free_before = free_bytes(path);
 	r = connection_domain(conn, uuid, &domain);
 	if (r == 0 && virDomainIsActive(domain) == 1) {
-		if (was_begun(path)) {
+		if (was_begun(draft_of(path, draft)) || was_begun(path)) {
 			judge_begun(conn, domain, uuid, path, ret);
 			return;
 		}
-		if (!atomic_load(cancel))
-			r = pause_first(domain, &halt);
-		/* libvirt may have hung meanwhile, and the caller given up. */
-		if (r == 0 && !atomic_load(cancel)) {
-			r = memory_save(domain, path);
-			saved = r == 0;
-		}
+		saved = save_and_end(domain, path, live, cancel, &halt, &error);
 	}
-	error = mem_strdup(r < 0 ? connection_error() : "");
+	if (!error)
+		error = mem_strdup(r < 0 ? connection_error() : "");
 	r = saved ? await_end(conn, uuid) : guest_is_present(conn, uuid);
 	if (r == -ENOENT) {
 		judge_saved(path, error, ret);
@@ -523,7 +578,7 @@ int saved_memory_link(const char *kept, const char *path)
 	return was_begun(consumed) || link(kept, path) == 0 || errno == EEXIST ? 0 : -errno;
 }
 
-/* NAME.direct is the probe of a save that ended while it looked how it may write. */
+/* NAME.direct is the draft of a live save, or the probe of can_write_direct(). */
 static const char *const forms[] = { "", ".consumed", ".direct" };
 
 void saved_memory_drop(const char *path, struct outcome *ret)

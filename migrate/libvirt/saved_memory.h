@@ -21,12 +21,13 @@
 /*
  * Pauses, saves and ends the guest. OK: the image is complete and durable, no process is left; also
  * when all that was done before. FAILED, CANCELLED: the guest is still here, no image; it runs as
- * before unless libvirtd was lost meanwhile, which leaves it paused (user). ABSENT: it is gone and
+ * before unless libvirtd was lost meanwhile, which may leave it paused. ABSENT: it is gone and
  * there is no complete image. TIMEOUT: what became of it is not known yet; ask again. The path must
  * be VOLUME/.clusterd/state/NAME, and used for no other save. Once *cancel is set, no save is
- * begun; one that libvirt does already goes on.
+ * begun; one that libvirt does already goes on. With live, the guest runs during most of the save
+ * where that is possible (live_save.h).
  */
-void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
+void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, bool live,
 		       const atomic_bool *cancel, struct outcome *ret);
 
 /*

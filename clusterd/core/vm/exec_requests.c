@@ -476,6 +476,8 @@ void exec_ask_save(struct vm_context *context)
 	request->save->ends_backup = snapshots_must_yield(context->core->state, context->vm);
 	/* When all are to be off, it comes back where its disks are. */
 	request->save->leaves = context->vm->to && context->vm->to != context->core->node;
+	request->save->live = request->save->leaves &&
+			      migration_methods_save_live(context->core->state, context->vm);
 	exec_shared_paths(context->core->state, &request->save->shared_paths,
 			  &request->save->n_shared_paths);
 }

@@ -47,3 +47,14 @@ void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint
 	migrate->may_postcopy = vm->postcopy_if_needed && !migrate->carry;
 	migrate->postcopy = vm->by_postcopy;
 }
+
+/*
+ * Pages that change meanwhile are written and read twice. A deadline has no time for that, and a
+ * guest that is too busy for a live migration may gain nothing.
+ */
+bool migration_methods_save_live(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Node *source = state_node(state, vm->owner);
+
+	return !vm->quick_if_needed && !(source && source->drain && source->drain->until_ms);
+}

@@ -9,5 +9,7 @@
 /* Adds them to a request that already names its local disks. */
 void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint32_t to,
 			     Wire__DomMigrate *migrate);
+/* Whether the guest keeps running while a quick migration writes most of its memory. */
+bool migration_methods_save_live(const struct state *state, const Wire__Vm *vm);
 
 #endif

@@ -134,7 +134,8 @@ static void test_lost_libvirt(void)
 	snprintf(path, sizeof(path), "%s/.clusterd/state/x.sav", dir);
 	CU_ASSERT_EQUAL_FATAL(virInitialize(), 0);
 	virSetErrorFunc(NULL, silent);
-	saved_memory_save(NULL, "5c0ffee5-0000-4000-8000-00000000beef", path, &cancel, &outcome);
+	saved_memory_save(NULL, "5c0ffee5-0000-4000-8000-00000000beef", path, false, &cancel,
+			  &outcome);
 	CU_ASSERT_EQUAL(outcome.code, OUTCOME_TIMEOUT);
 	snprintf(path, sizeof(path), "%s/.clusterd/state", dir);
 	CU_ASSERT_EQUAL(rmdir(path), 0);

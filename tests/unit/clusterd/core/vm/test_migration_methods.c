@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests where multifd and XBZRLE are allowed with the default settings. */
+/* Tests which methods the default settings allow, and which switchover is expected. */
 #include "clusterd/core/vm/migration_methods.h"
 
+#include "clusterd/core/vm/migration_network.h"
+#include "messages/vm.h"
 #include "tests/unit/unit.h"
 
 static void put(struct state *state, uint32_t table, uint64_t id, const ProtobufCMessage *record)
@@ -75,5 +77,60 @@ static void test_xbzrle(void)
 	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, &drain).cache_mib, 0);
 }
 
+static void test_live_save(void)
+{
+	Wire__Drain drain = WIRE__DRAIN__INIT;
+	Wire__Vm vm = WIRE__VM__INIT;
+	struct state *state = state_new();
+
+	vm.owner = 1;
+	put_node(state, 1, "", &drain);
+	CU_ASSERT(migration_methods_save_live(state, &vm));
+	vm.quick_if_needed = true;
+	CU_ASSERT_FALSE(migration_methods_save_live(state, &vm));
+	vm.quick_if_needed = false;
+	drain.until_ms = 1;
+	put_node(state, 1, "", &drain);
+	CU_ASSERT_FALSE(migration_methods_save_live(state, &vm));
+	state_free(state);
+}
+
+/* Records a migration that paused its guest at 1000 ms, and returns the forecast after it. */
+static uint32_t switch_after(struct state *state, uint64_t ready_ms, uint64_t ended_ms)
+{
+	Wire__Mark mark = WIRE__MARK__INIT, *marks = &mark;
+	Wire__Progress course = WIRE__PROGRESS__INIT;
+	Wire__Operation op = WIRE__OPERATION__INIT;
+
+	course.paused_ms = 1000;
+	mark.what = (char *)MSG_VM_MARK_READY;
+	mark.at_ms = ready_ms;
+	op.id = state_count(state, WIRE__TABLE__TABLE_OPERATION) + 1;
+	op.kind = WIRE__OPERATION__KIND__LIVE;
+	op.outcome = WIRE__OPERATION__OUTCOME__DONE;
+	op.course = &course;
+	op.marks = &marks;
+	op.n_marks = 1;
+	op.ended_ms = ended_ms;
+	put(state, WIRE__TABLE__TABLE_OPERATION, op.id, &op.base);
+	return network_switch_ms(state);
+}
+
+static void test_switchover(void)
+{
+	struct state *state = state_new();
+
+	CU_ASSERT_EQUAL(switch_after(state, 900, 1100), 0);
+	CU_ASSERT_EQUAL(switch_after(state, 1100, 31000), 0);
+	CU_ASSERT_EQUAL(switch_after(state, 6000, 6100), 300);
+	for (int i = 0; i < 6; i++)
+		CU_ASSERT_EQUAL(switch_after(state, 1100, 1400), 400);
+	CU_ASSERT_EQUAL(switch_after(state, 1040, 1080), 400);
+	CU_ASSERT_EQUAL(switch_after(state, 1040, 1090), 400);
+	CU_ASSERT_EQUAL(switch_after(state, 1040, 1070), 90);
+	state_free(state);
+}
+
 UNIT_MAIN("clusterd/core/vm/migration_methods", { "multifd", test_multifd },
-	  { "xbzrle", test_xbzrle })
+	  { "xbzrle", test_xbzrle }, { "live save", test_live_save },
+	  { "switchover", test_switchover })

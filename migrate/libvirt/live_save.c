@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "migrate/libvirt/live_save.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <libvirt/virterror.h>
+
+#include "base/buf.h"
+#include "base/mem.h"
+#include "domain/definition.h"
+#include "domain/hardware.h"
+#include "file/file.h"
+#include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/migrate.h"
+#include "migrate/libvirt/qemu_process.h"
+#include "process/clock.h"
+#include "wire/message.h"
+
+enum {
+	LOOK_MS = 20,
+	REST_MS = 30, /* QEMU pauses the guest by itself if the rest takes no longer */
+	FLUSH_MIB = 16,
+	BACKLOG_MIB = 64, /* that QEMU should be ahead of the storage */
+	SLOWEST_MIB_S = 8,
+	ANY_MIB_S = 1 << 20,
+	SPARE_MIB = 1024, /* for devices, video memory, and a pause that comes late */
+};
+
+/* The thread that steers libvirt's job, over a connection of its own. */
+struct pacer {
+	virDomainPtr domain;
+	const char *draft;
+	const atomic_bool *cancel;
+	uint64_t size_limit;
+	atomic_bool is_over;
+	bool has_begun, is_limited, has_paused;
+	int fd;
+	off_t flushed;
+};
+
+/* ---------------------------------------------------------------- while it is written */
+
+static bool is_draft_writer(const char *pid, const char *draft)
+{
+	char path[64], words[2 * PATH_MAX];
+	size_t len;
+
+	snprintf(path, sizeof(path), "/proc/%.12s/cmdline", pid);
+	len = qemu_process_read_file(path, words, sizeof(words) - 2);
+	words[len] = words[len + 1] = '\0';
+	return strstr(words, "/libvirt_iohelper") && strcmp(words + strlen(words) + 1, draft) == 0;
+}
+
+/*
+ * The job outlives our process, and a busy guest that nobody pauses would fill the volume. So the
+ * kernel ends libvirt's writer at the limit: the job fails, and the guest runs on.
+ */
+static bool limit_draft_writer(const struct pacer *pacer)
+{
+	const struct rlimit size = { pacer->size_limit, pacer->size_limit }, no_core = { 0, 0 };
+	DIR *proc = opendir("/proc");
+	struct dirent *entry;
+	bool is_limited = false;
+
+	if (!proc)
+		return false;
+	while ((entry = readdir(proc))) {
+		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (pid > 0 && is_draft_writer(entry->d_name, pacer->draft))
+			is_limited = prlimit(pid, RLIMIT_CORE, &no_core, NULL) == 0 &&
+				     prlimit(pid, RLIMIT_FSIZE, &size, NULL) == 0;
+	}
+	closedir(proc);
+	return is_limited;
+}
+
+/*
+ * libvirt writes a snapshot into the page cache, and syncs it while the guest is paused. So the
+ * draft is flushed as it grows, and QEMU is held to about the speed of the storage. A write error
+ * reaches libvirt's own sync, too.
+ */
+static void flush_draft(struct pacer *pacer)
+{
+	uint64_t begun_ms = clock_ms(), mib, mib_s;
+	struct stat st;
+
+	if (pacer->fd < 0)
+		pacer->fd = open(pacer->draft, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+	if (pacer->fd < 0 || fstat(pacer->fd, &st) < 0 ||
+	    st.st_size < pacer->flushed + (FLUSH_MIB << 20) || fdatasync(pacer->fd) < 0)
+		return;
+	mib = (uint64_t)(st.st_size - pacer->flushed) >> 20;
+	mib_s = mib * 1000 / (clock_ms() - begun_ms + 1);
+	mib_s = mib < BACKLOG_MIB ? 2 * mib_s : mib_s * 3 / 4;
+	pacer->flushed = st.st_size;
+	posix_fadvise(pacer->fd, 0, st.st_size, POSIX_FADV_DONTNEED);
+	if (!pacer->has_paused)
+		virDomainMigrateSetMaxSpeed(pacer->domain,
+					    mib_s > SLOWEST_MIB_S ? mib_s : SLOWEST_MIB_S, 0);
+}
+
+/* QEMU's pass over the memory, from 1; 0: no snapshot is being written. */
+static unsigned long long current_pass(virDomainPtr domain)
+{
+	virTypedParameterPtr params = NULL;
+	unsigned long long pass = 0;
+	int n = 0, type, operation = 0;
+
+	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
+		return 0;
+	virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
+	virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_ITERATION, &pass);
+	virTypedParamsFree(params, n);
+	return operation == VIR_DOMAIN_JOB_OPERATION_SNAPSHOT ? pass : 0;
+}
+
+/* The guest runs for one pass only: the destination reads every further one during the pause. */
+static void pace_once(struct pacer *pacer)
+{
+	unsigned long long pass = current_pass(pacer->domain);
+
+	if (!pass)
+		return;
+	if (!pacer->has_begun)
+		pacer->is_limited = limit_draft_writer(pacer);
+	pacer->has_begun = true;
+	if (atomic_load(pacer->cancel)) {
+		virDomainAbortJob(pacer->domain);
+		return;
+	}
+	if (!pacer->has_paused && (pass > 1 || !pacer->is_limited) &&
+	    virDomainSuspend(pacer->domain) == 0) {
+		pacer->has_paused = true;
+		virDomainMigrateSetMaxSpeed(pacer->domain, ANY_MIB_S, 0);
+	}
+	flush_draft(pacer);
+}
+
+static void *pacer_thread(void *context)
+{
+	struct pacer *pacer = context;
+
+	for (clock_sleep(LOOK_MS); !atomic_load(&pacer->is_over); clock_sleep(LOOK_MS))
+		pace_once(pacer);
+	closep(&pacer->fd);
+	return NULL;
+}
+
+/* ---------------------------------------------------------------- the call */
+
+/* NULL: the guest has no disk that could keep it paused, or the path is no plain text in XML. */
+static char *memory_snapshot_xml(virDomainPtr domain, const char *draft)
+{
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
+	_cleanup_(wire_freep) Wire__Essence *live = NULL;
+	char why[DOMAIN_WHY_SIZE];
+	struct buf out = { 0 };
+
+	if (!xml || strpbrk(draft, "<&'\t\r\n") ||
+	    domain_essence_read(xml, strlen(xml), NULL, &live, why, sizeof(why)) < 0 ||
+	    !live->n_disks)
+		return NULL;
+	buf_printf(&out, "<domainsnapshot><memory snapshot='external' file='%s'/><disks>", draft);
+	for (size_t i = 0; i < live->n_disks; i++)
+		buf_printf(&out, "<disk name='%s' snapshot='%s'/>", live->disks[i]->target,
+			   i ? "no" : "manual");
+	buf_append_str(&out, "</disks></domainsnapshot>");
+	return buf_steal_str(&out);
+}
+
+static bool domain_runs(virDomainPtr domain)
+{
+	int state, reason;
+
+	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_RUNNING;
+}
+
+bool live_save_has_paused(virDomainPtr domain)
+{
+	int state, reason;
+
+	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+	       (reason == VIR_DOMAIN_PAUSED_UNKNOWN || reason == VIR_DOMAIN_PAUSED_SNAPSHOT);
+}
+
+static enum live_save_result write_draft(virDomainPtr domain, const char *xml, struct pacer *pacer,
+					 char **ret_error)
+{
+	/* With REUSE_EXT a disk that was plugged meanwhile fails the call, and gets no overlay. */
+	const unsigned flags = VIR_DOMAIN_SNAPSHOT_CREATE_LIVE |
+			       VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA |
+			       VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT;
+	_cleanup_(freep) char *error = NULL;
+	virDomainSnapshotPtr snapshot;
+	pthread_t thread;
+
+	if (virDomainMigrateSetMaxDowntime(domain, REST_MS, 0) < 0 || atomic_load(pacer->cancel) ||
+	    pthread_create(&thread, NULL, pacer_thread, pacer) != 0)
+		return LIVE_SAVE_UNFIT;
+	snapshot = virDomainSnapshotCreateXML(domain, xml, flags);
+	atomic_store(&pacer->is_over, true);
+	pthread_join(thread, NULL);
+	if (snapshot) {
+		virDomainSnapshotFree(snapshot);
+		return LIVE_SAVE_DONE;
+	}
+	error = mem_strdup(connection_error());
+	if (!pacer->has_begun && connection_error_code() != VIR_ERR_OPERATION_ABORTED &&
+	    domain_runs(domain)) {
+		fprintf(stderr, "agent kind=vm no-live-save name=%s reason=\"%s\"\n",
+			virDomainGetName(domain), error);
+		return LIVE_SAVE_UNFIT;
+	}
+	*ret_error = steal_ptr(error);
+	return LIVE_SAVE_FAILED;
+}
+
+/* A snapshot, unlike a save, takes no definition for the next QEMU. */
+static enum live_save_result finish_draft(virDomainPtr domain, const char *draft,
+					  const char *next_xml, char **ret_error)
+{
+	if (next_xml && virDomainSaveImageDefineXML(virDomainGetConnect(domain), draft, next_xml,
+						    VIR_DOMAIN_SAVE_RUNNING) < 0)
+		*ret_error = mem_strdup(connection_error());
+	else if (!live_save_has_paused(domain))
+		*ret_error = mem_strdup("the VM's state changed while its memory was being saved: "
+					"check it with clusterctl vm show, and try again");
+	else
+		return LIVE_SAVE_DONE;
+	return LIVE_SAVE_FAILED;
+}
+
+enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint64_t free_bytes,
+				    const atomic_bool *cancel, char **ret_error)
+{
+	_cleanup_(freep) char *uri = virConnectGetURI(virDomainGetConnect(domain));
+	_cleanup_(freep) char *xml = memory_snapshot_xml(domain, draft);
+	_cleanup_(freep) char *next_xml = migrate_next_definition(domain, false);
+	_cleanup_(connection_close) struct libvirt_connection link = { .uri = uri };
+	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
+	/* Each page is written twice at most, with a header of 8 bytes. */
+	struct pacer pacer = { .draft = draft, .cancel = cancel, .fd = -1,
+			       .size_limit = 2 * memory + memory / 128 +
+					     ((uint64_t)SPARE_MIB << 20) };
+	char uuid[VIR_UUID_STRING_BUFLEN];
+	enum live_save_result result;
+	virConnectPtr conn;
+
+	if (!uri || !xml || !memory || free_bytes < pacer.size_limit || !domain_runs(domain) ||
+	    virDomainGetUUIDString(domain, uuid) < 0 || connection_get(&link, &conn) < 0 ||
+	    connection_domain(conn, uuid, &pacer.domain) < 0)
+		return LIVE_SAVE_UNFIT;
+	result = write_draft(domain, xml, &pacer, ret_error);
+	virDomainFree(pacer.domain);
+	return result == LIVE_SAVE_DONE ? finish_draft(domain, draft, next_xml, ret_error) : result;
+}

@@ -1,0 +1,129 @@
+# shellcheck shell=bash disable=SC2154
+# a quick migration writes memory while the guest runs; a failure at each step keeps the guest, and restores nothing stale
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
+# limit: 900
+name=live-save
+states=$lab_dir/shared/.clusterd/state
+guest_mib=320 guest_options=tick.fill_mb=128 add_on $name n2
+one_boot=$(boot $name)
+
+signal() { lab exec "$from" kill "-$1" "$2"; } # SIGNAL PID
+no_file() { [[ -z $(find "$states" -type f | tee /dev/stderr) ]]; }
+is_complete() { [[ $(head -c 16 "$states"/*"$1") == LibvirtQemudSave ]]; } # SUFFIX
+is_limited() { lab exec "$from" grep -E '^Max file size +[0-9]' "/proc/$writer/limits"; }
+has_no_job() { [[ $(lab exec "$from" virsh domjobinfo $name) == *None* ]]; }
+has_stopped() { ! lab exec "$from" sh -c "grep OFDLCK.*101 /proc/$qemu/fdinfo/*"; }
+
+# Starts a migration, and holds it in its first pass.
+hold_writer() {
+	until_true "all are up" all_up
+	from=$(owner $name)
+	to=n$((5 - ${from#n}))
+	qemu=$(qemu_pids "$from" $name)
+	libvirtd=$(lab exec "$from" cat /run/lab/libvirtd.pid)
+	agent=$(lab exec "$from" pgrep -f '^[^ ]*clusterd-agent-vm')
+	writer=$(lab exec "$from" timeout 60 nice -n -20 sh -ec "clusterctl vm migrate $name $to --quick --no-wait >&2 &
+		until pid=\$(pgrep -P $libvirtd libvirt_iohelpe); do sleep 0.01; done; kill -STOP \$pid; echo \$pid")
+	until_true "the size of the file is limited" is_limited
+}
+
+# The same, until libvirt has finished, but the agent has not heard of that.
+hold_draft() {
+	hold_writer
+	signal STOP "$agent"
+	signal CONT "$writer"
+	until_true "the draft is complete" is_complete .direct
+	until_true "libvirt has finished" has_no_job
+}
+
+goes_on() { # [NODE]
+	until_true "it is settled" settled $name
+	until_true "it runs" runs $name
+	[[ -z ${1:-} ]] || equal "its node" "$1" "$(owner $name)"
+	ticks_on $name
+	equal "its boot" "$one_boot" "$(boot $name)"
+	until_true "no file is left" no_file
+}
+
+note "the guest runs while its memory is written; it has arrived live, with options that must not be saved"
+done_ ctl vm migrate $name n3 --live
+hold_writer
+ticks_on $name
+signal CONT "$writer"
+goes_on "$to"
+[[ $(lab exec "$to" virsh dumpxml $name) != *qemu:env* ]] || fail "the options of its arrival were saved"
+
+note "a cancel"
+hold_writer
+done_ ctl vm cancel $name --no-wait
+signal CONT "$writer"
+goes_on "$from"
+
+note "the file reaches its limit"
+hold_writer
+lab exec "$from" prlimit --pid "$writer" --fsize=1000000
+signal CONT "$writer"
+goes_on "$from"
+
+note "the agent dies in the first pass; the next one may cancel the job and try again"
+hold_writer
+signal KILL "$agent"
+signal CONT "$writer" || true
+goes_on
+
+note "libvirtd dies after QEMU has written the last state"
+hold_writer
+signal STOP "$libvirtd"
+signal CONT "$writer"
+until_true "QEMU has given up its disks" has_stopped
+signal KILL "$libvirtd"
+goes_on "$from"
+
+note "libvirtd restarts after the job, and leaves the guest paused; the agent dies before it renames the draft"
+hold_draft
+signal KILL "$libvirtd"
+until_true "another libvirtd answers" has_no_job
+done_ has_stopped
+signal KILL "$agent"
+goes_on "$from"
+
+note "the guest is resumed from outside after the job"
+hold_draft
+done_ lab exec "$from" virsh resume $name
+signal CONT "$agent"
+goes_on "$from"
+
+note "the agent dies while libvirt ends QEMU"
+hook=/etc/libvirt/hooks/qemu.d/hold
+has_new_agent() { lab exec "$from" pgrep -f '^[^ ]*clusterd-agent-vm' | grep -vx "$agent"; }
+hold_writer
+lab exec "$from" sh -c "cat >$hook; chmod +x $hook" <<-'END'
+	#!/bin/sh
+	cat >/dev/null
+	while [ "$2" = stopped ] && [ -e "$0" ]; do sleep 0.1; done
+END
+signal CONT "$writer"
+until_true "QEMU has ended" no_qemu "$from" $name
+done_ is_complete .sav
+signal KILL "$agent"
+until_true "another agent has started" has_new_agent
+lab exec "$from" rm $hook
+goes_on "$to"
+
+note "the guest runs on after a complete draft, and dies with the agent: it boots from its disks"
+hold_draft
+done_ lab exec "$from" virsh resume $name
+ticks_on $name
+signal KILL "$qemu"
+signal KILL "$agent"
+until_true "it has booted again" other_boot $name "$one_boot"
+until_true "no file is left" no_file
+done_ ctl vm stop $name --force
+
+note "a guest that changes its memory as fast as it can"
+name=live-save-busy
+guest_mib=256 guest_options="tick.dirty_mb_s=5000 tick.wss_mb=128" add_on $name n2
+one_boot=$(boot $name)
+done_ ctl vm migrate $name n3 --quick
+goes_on n3
