@@ -461,8 +461,9 @@ static void test_headroom(void)
 	add_vm(world, "big", 3000, 1);
 	add_vm(world, "b", 1000, 2);
 	add_vm(world, "c", 1200, 3);
+	pass(world, 30);
+	/* A preference must not undo it when the VM has rested. */
 	set_vm(world, "b", "prefer", "n2");
-	/* The preference must not undo it when the VM has rested. */
 	pass(world, 300);
 	CU_ASSERT(world_has(world, "b", 3));
 	relief = last_move(world, MOVE_CAUSE(HEADROOM))->relief;
