@@ -18,7 +18,7 @@ class Set(Plain):
         ("template=yes", "is_template", True), *[("template=no", "is_template", False)] * 2, ("balance=no", "no_balance", True),
         *((f"drain={how}", "drain", how) for how in ("live", "live", "quick", "stop", "leave")),
         ("owners=n1,n2", "possible_owners", [1, 2]), ("owners=n3", "possible_owners", [3]), *[("owners=all", "possible_owners", [])] * 2,
-        ("prefer=n2", "preferred_owners", [2]), ("prefer=", "preferred_owners", []),
+        *[(f"prefer=n{node}", "preferred_owners", [node]) for node in (1, 2, 3)] * 2, ("prefer=", "preferred_owners", []),
         ("on_guest_shutdown=restart", "restart_on_shutdown", True), ("on_guest_shutdown=stop", "restart_on_shutdown", False),
         ("downtime=2s", "max_blackout_ms", 2000), ("quick_if_needed=yes", "quick_if_needed", True),
         ("postcopy_if_needed=yes", "postcopy_if_needed", True), ("tags=+a", "tags", ["a"]),
