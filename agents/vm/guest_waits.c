@@ -105,13 +105,14 @@ static uint64_t disks_waited_us(const struct node_waits *node,
 				const struct guest_waits_reading *last,
 				const struct guest_waits_reading *now)
 {
+	bool is_fast;
 	uint64_t share_us = storage_times_share_us(&node->storage, node->root, now->pid,
-						   growth(last->bytes, now->bytes));
+						   growth(last->bytes, now->bytes), &is_fast);
 	/* A read from swap is in both pressure files. */
 	uint64_t own_us = growth(growth(last->memory_us, now->memory_us),
 				 growth(last->io_us, now->io_us));
 
-	return MAX(own_us, share_us);
+	return is_fast ? 0 : MAX(own_us, share_us);
 }
 
 void guest_waits_count(struct guest_waits *waits, const struct node_waits *node, pid_t pid,

@@ -6,7 +6,7 @@
  * most common waits: KVM leaves the wait for a swapped page to a kernel worker (async_pf.c), and
  * no thread waits for asynchronous I/O. So each wait is also estimated as the guest's share of
  * what the node has measured, and the larger figure counts. A guest that has no cgroup v2 of its
- * own gets only the estimates.
+ * own gets only the estimates. Time on storage that is known to be fast is work, and no wait.
  */
 #ifndef AGENTS_VM_GUEST_WAITS_H
 #define AGENTS_VM_GUEST_WAITS_H

@@ -18,13 +18,15 @@
 #include "migrate/libvirt/qemu_process.h"
 
 enum { SECTOR_BYTES = 512 };
+/* Even a healthy hard disk answers sooner, on average. */
+enum { SLOW_REQUEST_MS = 20 };
 
 DEFINE_CLEANUP(DIR *, closedir);
 DEFINE_CLEANUP(FILE *, fclose);
 
 struct device_times {
-	uint64_t bytes, ms;
-	uint64_t new_bytes, new_ms; /* since the reading before */
+	uint64_t requests, bytes, ms;
+	uint64_t new_requests, new_bytes, new_ms; /* since the reading before */
 };
 
 struct mount_point {
@@ -84,16 +86,18 @@ static dev_t device_of_path(const struct storage_times *times, const char *path)
 }
 
 static void note_device(struct storage_times *times, const struct storage_times *before,
-			dev_t number, uint64_t bytes, uint64_t ms)
+			dev_t number, struct device_times now)
 {
 	const struct device_times *last = idmap_get(&before->devices, number);
 	struct device_times *device = mem_new(struct device_times);
 
-	*device = (struct device_times){ .bytes = bytes, .ms = ms };
+	*device = now;
 	/* The times of a block device wrap at 32 bits, and its number may be used again. */
-	if (last && bytes >= last->bytes && ms >= last->ms) {
-		device->new_bytes = bytes - last->bytes;
-		device->new_ms = ms - last->ms;
+	if (last && now.requests >= last->requests && now.bytes >= last->bytes &&
+	    now.ms >= last->ms) {
+		device->new_requests = now.requests - last->requests;
+		device->new_bytes = now.bytes - last->bytes;
+		device->new_ms = now.ms - last->ms;
 	}
 	free(idmap_put(&times->devices, number, device));
 }
@@ -103,29 +107,33 @@ static void read_block_devices(struct storage_times *times, const struct storage
 {
 	_cleanup_(fclosep) FILE *file = open_proc(root, "diskstats");
 	_cleanup_(freep) char *line = NULL;
-	uint64_t in, in_ms, out, out_ms;
+	uint64_t reads, in, in_ms, writes, out, out_ms;
 	unsigned high, low;
 	size_t size = 0;
 
 	while (file && getline(&line, &size, file) > 0)
 		if (sscanf(line,
-			   "%u %u %*s %*s %*s %" SCNu64 " %" SCNu64 " %*s %*s %" SCNu64 " %" SCNu64,
-			   &high, &low, &in, &in_ms, &out, &out_ms) == 6)
-			note_device(times, before, makedev(high, low), (in + out) * SECTOR_BYTES,
-				    in_ms + out_ms);
+			   "%u %u %*s %" SCNu64 " %*s %" SCNu64 " %" SCNu64 " %" SCNu64
+			   " %*s %" SCNu64 " %" SCNu64,
+			   &high, &low, &reads, &in, &in_ms, &writes, &out, &out_ms) == 8)
+			note_device(times, before, makedev(high, low),
+				    (struct device_times){ .requests = reads + writes,
+							   .bytes = (in + out) * SECTOR_BYTES,
+							   .ms = in_ms + out_ms });
 }
 
 /* A line of a request has: count, transmissions, timeouts, bytes out and in, and three times. */
 static void add_nfs_requests(const char *line, struct device_times *sum)
 {
-	uint64_t out, in, ms;
+	uint64_t requests, out, in, ms;
 	char kind[16];
 
-	if (sscanf(line, "%15s %*s %*s %*s %" SCNu64 " %" SCNu64 " %*s %*s %" SCNu64, kind, &out,
-		   &in, &ms) != 4)
+	if (sscanf(line, "%15s %" SCNu64 " %*s %*s %" SCNu64 " %" SCNu64 " %*s %*s %" SCNu64, kind,
+		   &requests, &out, &in, &ms) != 5)
 		return;
 	if (strcmp(kind, "READ:") == 0 || strcmp(kind, "READ_PLUS:") == 0 ||
 	    strcmp(kind, "WRITE:") == 0 || strcmp(kind, "COMMIT:") == 0) {
+		sum->requests += requests;
 		sum->bytes += out + in;
 		sum->ms += ms;
 	}
@@ -147,13 +155,13 @@ static void read_nfs_mounts(struct storage_times *times, const struct storage_ti
 			continue;
 		}
 		if (device)
-			note_device(times, before, device, sum.bytes, sum.ms);
+			note_device(times, before, device, sum);
 		sum = (struct device_times){ 0 };
 		mountinfo_unescape(path);
 		device = strstr(line, " with fstype nfs") ? device_of_path(times, path) : 0;
 	}
 	if (device)
-		note_device(times, before, device, sum.bytes, sum.ms);
+		note_device(times, before, device, sum);
 }
 
 void storage_times_read(struct storage_times *times, const char *root)
@@ -202,7 +210,7 @@ static dev_t device_of_descriptor(const struct storage_times *times, const char 
 }
 
 uint64_t storage_times_share_us(const struct storage_times *times, const char *root, pid_t pid,
-				uint64_t bytes)
+				uint64_t bytes, bool *ret_is_fast)
 {
 	_cleanup_(freep) char *descriptors = mem_printf("%s/proc/%d/fd", root, (int)pid);
 	_cleanup_(closedirp) DIR *list = bytes ? opendir(descriptors) : NULL;
@@ -217,9 +225,11 @@ uint64_t storage_times_share_us(const struct storage_times *times, const char *r
 		if (!device || idmap_put(&counted, number, device))
 			continue;
 		all_bytes += device->new_bytes;
-		all_us += device->new_ms * 1000;
+		if (device->new_ms >= device->new_requests * SLOW_REQUEST_MS)
+			all_us += device->new_ms * 1000;
 	}
 	idmap_free(&counted, NULL);
+	*ret_is_fast = all_bytes && !all_us;
 	return bytes >= all_bytes ? all_us
 				  : (uint64_t)((double)all_us * (double)bytes / (double)all_bytes);
 }

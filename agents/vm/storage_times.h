@@ -9,6 +9,7 @@
 #ifndef AGENTS_VM_STORAGE_TIMES_H
 #define AGENTS_VM_STORAGE_TIMES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -26,9 +27,10 @@ void storage_times_free(struct storage_times *times);
 
 /*
  * Returns the time that so many bytes took between the last two readings, on the storage that the
- * process has open with O_DIRECT. Requests that overlap add up.
+ * process has open with O_DIRECT. Requests that overlap add up, so a device counts only while its
+ * requests are slow. ret_is_fast: some device has completed requests, and none was slow.
  */
 uint64_t storage_times_share_us(const struct storage_times *times, const char *root, pid_t pid,
-				uint64_t bytes);
+				uint64_t bytes, bool *ret_is_fast);
 
 #endif

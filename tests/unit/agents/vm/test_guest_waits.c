@@ -13,8 +13,8 @@
 #define PRESSURE(us) "some avg10=0.00 total=" #us "\nfull avg10=0.00 total=1\n"
 #define NFS(reads, writes)                                                                         \
 	"device nas:/a mounted on /vms/my\\040nas with fstype nfs4 statvers=1.1\n"                 \
-	"\t        READ: 9 9 0 " reads " 0\n\t       WRITE: 9 9 0 " writes " 0\n"                  \
-	"\t     GETATTR: 9 9 0 " reads " 0\n"
+	"\t        READ: " reads " 0\n\t       WRITE: " writes " 0\n"                              \
+	"\t     GETATTR: " reads " 0\n"
 
 static struct scene {
 	char root[FAKE_ROOT_SIZE];
@@ -134,14 +134,39 @@ static void test_block_device(void)
 	end();
 }
 
+/* 5,000 requests of 0.2 ms fill the whole second, in the pressure file, too. */
+static void test_busy_but_fast(void)
+{
+	begin("0::" SCOPE "/libvirt/emulator\n");
+	have_open(10, "/vms/my/a.raw", true);
+	put(GROUP "/io.pressure", PRESSURE(0));
+	put("/proc/diskstats", " 253 3 dm-3 0 0 0 0 0 0 0 0 0\n");
+	pass_second();
+	put(GROUP "/io.pressure", PRESSURE(900000));
+	put("/proc/diskstats", " 253 3 dm-3 5000 0 40000 1000 0 0 0 0 0\n");
+	scene.usage.read_bytes += UINT64_C(5000) * 4096;
+	pass_second();
+	CU_ASSERT_EQUAL(scene.usage.io_wait_us, 0);
+	/* A device that completes nothing is not fast. */
+	put(GROUP "/io.pressure", PRESSURE(1700000));
+	scene.usage.read_bytes += 4096;
+	pass_second();
+	CU_ASSERT_EQUAL(scene.usage.io_wait_us, 800000);
+	end();
+}
+
 static void test_nfs(void)
 {
 	begin("");
 	have_open(10, "/vms/my nas/a.raw (deleted)", true);
-	put("/proc/self/mountstats", NFS("0 0 0 0 0", "0 0 0 0 0"));
+	put("/proc/self/mountstats", NFS("9 9 0 0 0 0 0 0", "9 9 0 0 0 0 0 0"));
 	pass_second();
-	put("/proc/self/mountstats", NFS("96 4000 1 2 100", "4000 96 1 2 500")
+	put("/proc/self/mountstats", NFS("10 10 0 96 4000 1 2 100", "10 10 0 4000 96 1 2 500")
 	    "device proc mounted on /proc with fstype proc\n");
+	scene.usage.read_bytes += 4096;
+	pass_second();
+	CU_ASSERT_EQUAL(scene.usage.io_wait_us, 300000);
+	put("/proc/self/mountstats", NFS("900 900 0 96 8000 1 2 900", "10 10 0 4000 96 1 2 500"));
 	scene.usage.read_bytes += 4096;
 	pass_second();
 	CU_ASSERT_EQUAL(scene.usage.io_wait_us, 300000);
@@ -151,4 +176,4 @@ static void test_nfs(void)
 UNIT_MAIN("agents/vm/guest_waits", { "own_group", test_own_group },
 	  { "asynchronous_faults", test_asynchronous_faults },
 	  { "shared_group", test_shared_group }, { "block_device", test_block_device },
-	  { "nfs", test_nfs })
+	  { "busy_but_fast", test_busy_but_fast }, { "nfs", test_nfs })
