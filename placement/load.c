@@ -107,10 +107,12 @@ struct forecast load_forecast(const struct load *load)
 	return forecast;
 }
 
-uint32_t load_unhindered(uint32_t cpu, uint32_t wait)
+uint32_t load_unhindered(uint32_t cpu, uint32_t wait, uint32_t vcpus)
 {
-	/* Longer waits count as this one: at most four times the load. */
-	enum { WAIT_MOST = 750 };
+	/* A vCPU that wakes up often waits for much longer than it would run. */
+	enum { TIMES_MOST = 4 };
+	uint32_t most = lower_of(cpu, FORECAST_CPU_MOST) * TIMES_MOST;
+	uint64_t runnable = cpu + (uint64_t)wait * vcpus;
 
-	return lower_of(cpu, FORECAST_CPU_MOST) * 1000 / (1000 - lower_of(wait, WAIT_MOST));
+	return runnable < most ? (uint32_t)runnable : most;
 }

@@ -64,7 +64,7 @@ uint32_t load_present(const struct load *load, enum load_figure figure, uint32_t
 
 struct forecast load_forecast(const struct load *load);
 
-/* The CPU load that a VM would have if it never had to wait. */
-uint32_t load_unhindered(uint32_t cpu, uint32_t wait);
+/* The CPU load that a VM would have if it never had to wait. wait: the average of its vCPUs. */
+uint32_t load_unhindered(uint32_t cpu, uint32_t wait, uint32_t vcpus);
 
 #endif

@@ -128,20 +128,20 @@ bool offload_is_crowded(const struct offload *offload, uint32_t vm)
 /* ---- what a move is worth, and what it costs: both in the unit of a chance ---- */
 
 /*
- * A need is assumed to last for another hour. A migration keeps a processor busy on either side,
- * and slows the VM down by a tenth; each moment of its pause counts as a hundred.
+ * A migration keeps a processor busy on either side, and slows the VM down by a tenth; each
+ * moment of its pause counts as a hundred.
  */
-enum { LASTS_MS = 3600 * 1000, WORK = 2000, SLOWER = 10, STILL = 100 };
+enum { WORK = 2000, SLOWER = 10, STILL = 100 };
 /* A smaller gain is within the error of the forecast, which is larger in its first windows. */
 enum { RISK_WORTH = FORECAST_CERTAIN / 1000 * 40, YOUNG_WORTH = FORECAST_CERTAIN / 10 };
 
-/* The part of its node's CPU time in that hour which the move takes. */
+/* The part of its node's CPU time in the next hour which the move takes. */
 static int64_t cost_of(const struct offload_node *from, const struct offload_vm *vm)
 {
 	int64_t does = vm->load.now, still_ms = smaller_of(vm->pause_ms, vm->move_ms);
 	int64_t work = vm->move_ms * (WORK + does / SLOWER) + still_ms * (1000 + does) * STILL;
 
-	return work / from->cpu * FORECAST_CERTAIN / LASTS_MS;
+	return work / from->cpu * FORECAST_CERTAIN / OFFLOAD_LASTS_MS;
 }
 
 struct search {
@@ -216,7 +216,7 @@ static int64_t worth_of(const struct search *search, uint32_t v)
 	enum offload_kind kind = search->need->kind;
 	int64_t gain;
 
-	if (vm->stays || vm->move_ms >= LASTS_MS)
+	if (vm->stays || vm->move_ms >= OFFLOAD_LASTS_MS)
 		return 0;
 	if (is_about_waits(search->need))
 		return worth_for_wait(search, v) - cost_of(from, vm);
@@ -227,7 +227,7 @@ static int64_t worth_of(const struct search *search, uint32_t v)
 	if (kind == OFFLOAD_RISK && from->windows)
 		gain -= YOUNG_WORTH / from->windows;
 	/* On a large node, no single VM may bring much. That must not keep it overloaded. */
-	return gain - gain / 1000 * (vm->move_ms / (LASTS_MS / 1000)) - cost_of(from, vm) -
+	return gain - gain / 1000 * (vm->move_ms / (OFFLOAD_LASTS_MS / 1000)) - cost_of(from, vm) -
 	       (kind == OFFLOAD_RISK ? RISK_WORTH : RISK_WORTH / 8);
 }
 

@@ -16,6 +16,9 @@
 #include "placement/movable.h"
 #include "placement/node_vms.h"
 
+/* A need is assumed to last for another hour. */
+enum { OFFLOAD_LASTS_MS = 3600 * 1000 };
+
 enum { OFFLOAD_HIGH = 800, OFFLOAD_LOW = 700 };
 
 /* The CPU load of a VM, or the sum on a node. */

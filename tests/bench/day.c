@@ -78,21 +78,24 @@ static void run(const struct day *morning, const char *name, void (*rule)(struct
 	       day.moves, day.moved_mib / 1024, day.repeats);
 }
 
+static uint32_t vcpus_of(int vm)
+{
+	return vm % SIZES ? 1U << (vm % SIZES - 1) : 1;
+}
+
 static bool read_traces(struct day *day)
 {
 	uint64_t percent;
 	char word[16];
 
 	for (int v = 0; v < day->vms_n; v++) {
-		int size = v % SIZES, vcpus = size ? 1 << (size - 1) : 1;
-
 		for (int s = 0; s < TRACES_SAMPLES; s++) {
 			if (scanf("%15s", word) != 1 ||
 			    text_parse_uint(word, 0, 1000, &percent) < 0)
 				return false;
-			wants_total += wants[s][v] = (double)percent * 10 * vcpus;
+			wants_total += wants[s][v] = (double)percent * 10 * vcpus_of(v);
 		}
-		day->memory += day->mib[v] = 1024 << size;
+		day->memory += day->mib[v] = 1024 << v % SIZES;
 	}
 	day->cpu = wants_total / TRACES_SAMPLES / day->nodes_n * 100 / USED;
 	day->memory = day->memory / day->nodes_n * 100 / FULL;
@@ -108,6 +111,7 @@ static void place(struct day *day, int nodes_n)
 				day->on[v] = n;
 		day->used_mib[day->on[v]] += day->mib[v];
 		fleet_add(fleet, (uint32_t)day->on[v] + 1, (uint64_t)day->mib[v], 0);
+		fleet_set_vcpus(fleet, (uint32_t)v, vcpus_of(v));
 	}
 }
 

@@ -120,6 +120,15 @@ void fleet_put(struct fleet *fleet, Wire__Vm *vm)
 	wire_free(vm);
 }
 
+void fleet_set_vcpus(struct fleet *fleet, uint32_t vm, uint32_t vcpus)
+{
+	Wire__Vm *record = fleet_open(fleet, vm);
+	uint32_t most = fleet->nodes[record->owner].cpus;
+
+	record->essence->vcpus = vcpus < most ? vcpus : most;
+	fleet_put(fleet, record);
+}
+
 static void report_node(struct fleet *fleet, uint32_t node)
 {
 	static Wire__GuestLoad guests[GUESTS_MAX], *list[GUESTS_MAX];
@@ -134,8 +143,12 @@ static void report_node(struct fleet *fleet, uint32_t node)
 			demand += guests[n++].cpu;
 		}
 	for (size_t i = 0; i < n && demand > has; i++) {
-		guests[i].cpu = (uint32_t)(guests[i].cpu * has / demand);
-		guests[i].wait = load.cpu_wait = (uint32_t)((demand - has) * 1000 / demand);
+		uint32_t vcpus = state_vm(fleet->state, guests[i].vm)->essence->vcpus;
+		uint32_t gets = (uint32_t)(guests[i].cpu * has / demand);
+
+		guests[i].wait = (guests[i].cpu - gets) / vcpus;
+		guests[i].cpu = gets;
+		load.cpu_wait = (uint32_t)((demand - has) * 1000 / demand);
 	}
 	load.cpu = load.peak = (uint32_t)(demand < has ? demand : has);
 	load.guests = list;

@@ -28,8 +28,10 @@ void fleet_add(struct fleet *fleet, uint32_t node, uint64_t memory_mib, uint32_t
 /* Returns a copy of a VM's record, which fleet_put() stores and frees. */
 Wire__Vm *fleet_open(const struct fleet *fleet, uint32_t vm);
 void fleet_put(struct fleet *fleet, Wire__Vm *vm);
+/* A VM has one vCPU at first, and never more than its node has CPUs. */
+void fleet_set_vcpus(struct fleet *fleet, uint32_t vm, uint32_t vcpus);
 
-/* So much time passes, and all nodes report. On a saturated node, all VMs wait equally. */
+/* So much time passes, and all nodes report. On a saturated node, all VMs slow down equally. */
 void fleet_report(struct fleet *fleet, uint32_t ms);
 void fleet_move(struct fleet *fleet, const struct balance_move *move);
 

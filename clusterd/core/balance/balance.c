@@ -17,11 +17,12 @@
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/pins.h"
 #include "messages/arbiter.h"
+#include "placement/offload.h"
 
 /* To judge a VM for a node takes a microsecond or two, and the daemon waits for that. */
 enum { JUDGED_MAX = 8000, REJECTED_MAX = 64, SAMPLED_ONE_IN = 16 };
-/* The longest copy that a node's share is worth, and the speed of a link that is not known. */
-enum { SHARE_MOVE_S = 600, SPEED_MIB_S = 100 };
+/* The longest copy that a node's share is worth. */
+enum { SHARE_MOVE_S = 600 };
 enum { WEEK_MS = 7 * 86400 * 1000 };
 
 enum balance_mode balance_mode(const struct state *state)
@@ -51,6 +52,7 @@ struct reach {
 	bool is_judged;
 	uint64_t nodes;
 	uint64_t near;			/* those of them that it gets to within SHARE_MOVE_S */
+	uint64_t far;			/* those that it gets to too late to relieve its node */
 };
 
 /* One decision. */
@@ -75,11 +77,8 @@ static const Wire__Vm *round_vm(const struct round *round, uint32_t at)
 
 static uint64_t copy_s(const struct balance_view *view, const Wire__Vm *vm, uint32_t to)
 {
-	uint64_t mib_s = network_forecast(view->state, vm->owner, to) >> 20;
-
-	if (!mib_s)
-		mib_s = network_mbit(view->state, vm->owner) / 10 ?: SPEED_MIB_S;
-	return loads_touched_mib(loads_last_of_vm(view->loads, vm->id), vm) / mib_s;
+	return loads_touched_mib(loads_last_of_vm(view->loads, vm->id), vm) /
+	       network_estimate_mib_s(view->state, vm->owner, to);
 }
 
 static void judge_reach(struct round *round, uint32_t at, struct reach *reach)
@@ -106,6 +105,7 @@ static void judge_reach(struct round *round, uint32_t at, struct reach *reach)
 			continue;
 		reach->nodes |= left & -left;
 		reach->near |= takes_s <= SHARE_MOVE_S ? left & -left : 0;
+		reach->far |= takes_s >= OFFLOAD_LASTS_MS / 1000 ? left & -left : 0;
 	}
 }
 
@@ -130,7 +130,8 @@ static uint64_t nodes_permitted(void *userdata, uint32_t at)
 	if (!reach->is_judged && round->judged < JUDGED_MAX &&
 	    (round->judged < JUDGED_MAX / 2 || is_in_sample(round, at)))
 		judge_reach(round, at, reach);
-	return reach->nodes;
+	/* Pressure counts on the fastest link. */
+	return balance_is_for_pressure(round->cause) ? reach->nodes & ~reach->far : reach->nodes;
 }
 
 static uint64_t nodes_idle(void *userdata, uint32_t at)
@@ -296,15 +297,19 @@ static void round_explain(struct round *round, bool with_order)
 
 	round->judged = round->rejected = 0;
 	round->busy = 0;
-	round->cause = MOVE_CAUSE(SHARE);
+	round->cause = MOVE_CAUSE(LOAD);
 	decision->findings_n = pressure_unrelieved(round->pressure, &permitted, decision->findings,
 						   BALANCE_FINDINGS_MAX);
 	for (size_t i = 0; i < decision->findings_n; i++)
 		explain_veto(round, &decision->findings[i]);
+	round->cause = MOVE_CAUSE(SHARE);
 	if (with_order)
 		decision->findings_n += order_findings(&round->order, &calm,
 						       decision->findings + decision->findings_n,
 						       BALANCE_FINDINGS_MAX - decision->findings_n);
+	decision->findings_n += pressure_slow_disks(round->pressure,
+						    decision->findings + decision->findings_n,
+						    BALANCE_FINDINGS_MAX - decision->findings_n);
 }
 
 static bool any_load_is_known(const struct balance_view *view)

@@ -40,6 +40,7 @@ struct balance_move {
 struct balance_finding {
 	uint64_t vm;			/* 0: it is about the node */
 	uint32_t node;
+	bool is_about_storage;
 	char text[600];			/* a whole sentence with its subject */
 };
 

@@ -92,9 +92,11 @@ static void balance_tell_finding(struct core *core, const struct balance_finding
 				 struct update *update)
 {
 	_cleanup_(freep) char *text = mem_printf(MSG_ARBITER_UNRELIEVED, finding->text);
+	enum balance_topic topic = finding->is_about_storage ? BALANCE_TOPIC_STORAGE
+				   : finding->vm             ? BALANCE_TOPIC_STUCK_VM
+							     : BALANCE_TOPIC_STUCK_NODE;
 
-	balance_tell(core, finding->vm ? BALANCE_TOPIC_STUCK_VM : BALANCE_TOPIC_STUCK_NODE,
-		     finding->node, text, update);
+	balance_tell(core, topic, finding->node, text, update);
 }
 
 /* ---- migrations that have begun ---- */

@@ -7,8 +7,8 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/migration_network.h"
 
-/* The speed of a link that no migration has used yet, and the pause that one usually ends with. */
-enum { SPEED_MIB_S = 100, PAUSE_MS = 300 };
+/* The pause that a migration usually ends with. */
+enum { PAUSE_MS = 300 };
 /* A node is short of memory if less than this part of it is free, within these bounds. */
 enum { RESERVE_PART = 16, RESERVE_LEAST_MIB = 256, RESERVE_MOST_MIB = 8192 };
 
@@ -19,16 +19,20 @@ static int64_t within(uint64_t value, int64_t least, int64_t most)
 	return value < (uint64_t)least ? least : value > (uint64_t)most ? most : (int64_t)value;
 }
 
-static uint64_t slowest_link_mib_s(const struct state *state, uint32_t from)
+static uint64_t fastest_link_mib_s(const struct pressure *pressure, uint32_t from)
 {
-	uint64_t slowest = 0;
+	uint64_t fastest = 0;
 
 	for (uint32_t to = 1; to <= PLAN_NODES; to++) {
-		uint64_t speed = network_speed(state, from, to);
+		uint64_t mib_s;
 
-		slowest = speed && (!slowest || speed < slowest) ? speed : slowest;
+		if (to == from || !pressure->nodes[to - 1])
+			continue;
+		mib_s = network_estimate_mib_s(pressure->view->state, from, to);
+		fastest = mib_s > fastest ? mib_s : fastest;
 	}
-	return slowest >> 20 ? slowest >> 20 : SPEED_MIB_S;
+	/* If it is alone, what it lacks is a destination, and not speed. */
+	return fastest ?: UINT64_MAX;
 }
 
 /* is_hot: its node has been overloaded for so long that the slow forecast is no excuse. */
@@ -102,7 +106,7 @@ static void pressure_add_vm(struct pressure *pressure, size_t i, const uint64_t 
 		return;
 	}
 	ret->load = planned_load(&load->load, is_node_hot(pressure, load->node));
-	ret->load.wanted = load_unhindered(load->told->cpu, load->told->wait);
+	ret->load.wanted = loads_demand(load->told, vm);
 	ret->resident_mib = within(load->told->resident_mib, 0, PLAN_ANY);
 	if (load->node != ret->node) {
 		pressure->unsettled |= plan_bit(load->node);
@@ -129,7 +133,7 @@ static struct offload *pressure_offload(struct pressure *pressure)
 		uint32_t node = pressure->signs[i].need.node;
 
 		if (!mib_s[node - 1])
-			mib_s[node - 1] = slowest_link_mib_s(view->state, node);
+			mib_s[node - 1] = fastest_link_mib_s(pressure, node);
 	}
 	node_usage_make(view->state, view->loads, NULL, &pressure->layout);
 	offload->vms = mem_new_array(struct offload_vm, cluster->vms_n);
@@ -214,14 +218,30 @@ size_t pressure_unrelieved(struct pressure *pressure, const struct movable *mova
 		uint64_t busy = sign->figure == LOAD_CPU ? plan_bit(sign->need.node) : 0;
 		enum offload_outcome outcome = OFFLOAD_NO_USE;
 
-		if (sign->need.kind == OFFLOAD_RISK || (covered & busy) ||
-		    !pressure_sign_holds(pressure, sign))
+		if (sign->need.kind == OFFLOAD_RISK || sign->figure == LOAD_IO_WAIT ||
+		    (covered & busy) || !pressure_sign_holds(pressure, sign))
 			continue;
 		covered |= busy;
 		if (!sign->is_futile)
 			outcome = offload_find(&pressure->offload, &sign->need, movable, &move);
 		if (outcome != OFFLOAD_FOUND)
 			pressure_describe_finding(pressure, sign, outcome, &ret[n++]);
+	}
+	return n;
+}
+
+size_t pressure_slow_disks(const struct pressure *pressure, struct balance_finding *ret, size_t max)
+{
+	uint64_t covered = 0;
+	size_t n = 0;
+
+	for (size_t i = 0; i < pressure->signs_n && n < max; i++) {
+		const struct sign *sign = &pressure->signs[i];
+
+		if (sign->figure != LOAD_IO_WAIT || (covered & plan_bit(sign->need.node)))
+			continue;
+		covered |= plan_bit(sign->need.node);
+		pressure_describe_finding(pressure, sign, OFFLOAD_NO_USE, &ret[n++]);
 	}
 	return n;
 }

@@ -31,6 +31,9 @@ uint64_t pressure_calm(struct pressure *pressure, uint32_t vm, uint64_t among);
 /* Lists the nodes and VMs that suffer although no migration is planned, with the reason. */
 size_t pressure_unrelieved(struct pressure *pressure, const struct movable *movable,
 			   struct balance_finding *ret, size_t max);
+/* Lists what that leaves out: on each node, the VM that suffers most from slow storage. */
+size_t pressure_slow_disks(const struct pressure *pressure, struct balance_finding *ret,
+			   size_t max);
 
 /*
  * Reads the present value of a figure that pressure_next() promised to lower on the node `from`,

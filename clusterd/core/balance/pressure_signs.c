@@ -73,7 +73,15 @@ static bool is_often_above(const struct node_load *load, unsigned limit)
 	       (n >= LOAD_WINDOWS || n == load->past_n);
 }
 
-/* Has an overload ended by itself lately, or have several come and gone? */
+static bool fell_below(const struct node_load *load, unsigned window, unsigned level)
+{
+	return load->past[window] >= level && load->past[window - 1] < level;
+}
+
+/*
+ * Has saturation ended by itself lately, or have several overloads come and gone? The first alone
+ * would rarely be seen, because saturation is relieved before it can end.
+ */
 static bool is_prone_to_spikes(const struct node_load *load, unsigned high)
 {
 	unsigned ended = 0;
@@ -81,7 +89,8 @@ static bool is_prone_to_spikes(const struct node_load *load, unsigned high)
 	for (unsigned i = 1; i < load->past_n; i++) {
 		bool was_relieved = load->departures >> i & 3;
 
-		if (load->past[i] > high && load->past[i - 1] <= high && (!was_relieved || ended++))
+		ended += fell_below(load, i, high + 1);
+		if (ended > 1 || (fell_below(load, i, STRAIN_CPU) && !was_relieved))
 			return true;
 	}
 	return false;
@@ -288,7 +297,6 @@ bool pressure_sign_holds(const struct pressure *pressure, const struct sign *sig
 		return demand > offload->low;
 	default:
 		/* Waits are hard to predict, so the effect of one move is measured first. */
-		return sign->figure == LOAD_IO_WAIT ||
-		       !(pressure->unsettled & plan_bit(sign->need.node));
+		return !(pressure->unsettled & plan_bit(sign->need.node));
 	}
 }

@@ -151,7 +151,8 @@ void pressure_describe_finding(const struct pressure *pressure, const struct sig
 	size_t size = sizeof(ret->text);
 
 	*ret = (struct balance_finding){ .vm = sign_vm_id(pressure, sign),
-					 .node = sign->need.node };
+					 .node = sign->need.node,
+					 .is_about_storage = sign->figure == LOAD_IO_WAIT };
 	say_symptom(pressure, sign, symptom, sizeof(symptom));
 	if (sign->figure == LOAD_IO_WAIT)
 		snprintf(text, size, MSG_LOAD_SLOW_STORAGE, symptom);

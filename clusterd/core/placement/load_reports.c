@@ -116,7 +116,7 @@ static void hear_guest(struct loads *loads, const Wire__Vm *vm, const struct hea
 	bool is_new = !load_is_known(&load->load, hearing->window_ms, hearing->now_ms);
 
 	if (hearing->is_saturated)
-		report.of[LOAD_CPU] = load_unhindered(told->cpu, told->wait);
+		report.of[LOAD_CPU] = loads_demand(told, vm);
 	load_add(&load->load, &report, hearing->window_ms, hearing->now_ms);
 	load->load.is_booting |= is_new && hearing->is_continued;
 	if (load->node && load->node != vm->owner) {
@@ -240,6 +240,14 @@ const struct node_load *loads_last_of_node(const struct loads *loads, uint32_t n
 const struct vm_load *loads_last_of_vm(const struct loads *loads, uint64_t vm)
 {
 	return loads ? idmap_get(&loads->vms, vm) : NULL;
+}
+
+uint32_t loads_demand(const Wire__GuestLoad *told, const Wire__Vm *vm)
+{
+	const Wire__Essence *essence = vm_in_force(vm);
+	uint32_t vcpus = essence ? essence->vcpus_now ?: essence->vcpus : 1;
+
+	return load_unhindered(told->cpu, told->wait, vcpus);
 }
 
 uint64_t loads_touched_mib(const struct vm_load *load, const Wire__Vm *vm)

@@ -67,6 +67,8 @@ const struct vm_load *loads_vm(const struct loads *loads, const struct state *st
 const struct node_load *loads_last_of_node(const struct loads *loads, uint32_t node);
 const struct vm_load *loads_last_of_vm(const struct loads *loads, uint64_t vm);
 
+/* The CPU load that the VM has asked for: what it got, and what its vCPUs have waited for. */
+uint32_t loads_demand(const Wire__GuestLoad *told, const Wire__Vm *vm);
 /* The part of a guest's memory that goes along when it moves: not what it has never touched. */
 uint64_t loads_touched_mib(const struct vm_load *load, const Wire__Vm *vm);
 

@@ -72,6 +72,23 @@ uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to)
 	return limit && (!speed || limit < speed) ? limit : speed;
 }
 
+uint64_t network_estimate_mib_s(const struct state *state, uint32_t from, uint32_t to)
+{
+	enum { UNKNOWN_MIB_S = 100, MBIT_PER_MIB_S = 10 };
+	uint64_t mib_s = network_forecast(state, from, to) >> 20;
+	const uint32_t ends[] = { from, to };
+
+	if (network_speed(state, from, to))
+		return mib_s ?: 1;
+	for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
+		uint64_t most = network_mbit(state, ends[i]) / MBIT_PER_MIB_S;
+
+		if (most && (!mib_s || most < mib_s))
+			mib_s = most;
+	}
+	return mib_s ?: UNKNOWN_MIB_S;
+}
+
 /* A limit protects only if it leaves a tenth of the interface, as far as its speed is known. */
 static bool is_limited(const struct state *state, uint32_t node)
 {

@@ -24,6 +24,8 @@ bool network_is_fast(const struct state *state, uint32_t node);
 uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to);
 /* How fast it will go, as far as is known: no faster than migration.bandwidth_mib_s. */
 uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to);
+/* The same in MiB/s for planning, never 0: without a measurement, it goes by the interfaces. */
+uint64_t network_estimate_mib_s(const struct state *state, uint32_t from, uint32_t to);
 /* Whether a migration could fill the only link that some node has for Corosync. */
 bool network_can_starve_corosync(const struct state *state);
 /*

@@ -5,6 +5,7 @@
 #include "clusterd/core/balance/balance.h"
 #include "clusterd/core/trouble/guest_state.h"
 #include "messages/cluster.h"
+#include "messages/load.h"
 #include "messages/vm.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/unit.h"
@@ -17,6 +18,7 @@ struct work {
 	const char *vm;
 	uint32_t cpu, wait;
 	uint64_t resident_mib;		/* 0: 512 */
+	uint32_t io_wait;
 };
 
 static void tell(struct world *world, unsigned node, const struct work *works, size_t n)
@@ -36,6 +38,7 @@ static void tell(struct world *world, unsigned node, const struct work *works, s
 		guests[load.n_guests].cpu = guests[load.n_guests].peak = works[i].cpu;
 		guests[load.n_guests].resident_mib =
 			works[i].resident_mib ? works[i].resident_mib : 512;
+		guests[load.n_guests].io_wait = works[i].io_wait;
 		guests[load.n_guests++].wait = works[i].wait;
 		load.cpu += works[i].cpu;
 	}
@@ -214,6 +217,19 @@ static void test_waits(void)
 	world_free(world);
 }
 
+static void test_slow_disk_hides_nothing(void)
+{
+	struct work works[] = { { "a", 100, .io_wait = 900 }, { "d", 100, 0 } };
+	struct world *world = world_with_five();
+
+	pass(world, 22, works, ARRAY_SIZE(works));
+	works[1].wait = 600;
+	pass(world, 22, works, ARRAY_SIZE(works));
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_LOAD_SLOW_STORAGE), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_LOAD_OWN_CPU), 1);
+	world_free(world);
+}
+
 /* The next leader has all load reports that the last one had. */
 static void test_next_leader(void)
 {
@@ -268,4 +284,5 @@ UNIT_MAIN("clusterd/core/balance/balance", { "restarted", test_restarted },
 	  { "waits_for_room", test_waits_for_room }, { "recommended", test_recommended },
 	  { "moved", test_moved }, { "left_alone", test_left_alone }, { "waits", test_waits },
 	  { "next_leader", test_next_leader }, { "severe", test_severe },
+	  { "a slow disk hides nothing", test_slow_disk_hides_nothing },
 	  { "a crashed guest stays", test_crashed_stays })

@@ -151,14 +151,33 @@ static void test_prone_to_spikes(void)
 		begin(1000, 3500);
 		fleet_add(fleet, 1, 1024, 0);
 		minutes(60);
-		fleet->vms[2].cpu = 4500;
-		minutes(5);
+		fleet->vms[2].cpu = 5500;
+		held = UINT64_MAX;
+		CU_ASSERT_EQUAL(minutes(5), NEVER);
+		held = 0;
 		if (relieved)
 			fleet_move(fleet, &(struct balance_move){ .vm = 3, .to = 2 });
 		fleet->vms[2].cpu = 0;
 		minutes(60);
 		fleet->vms[0].cpu = 6500;
 		CU_ASSERT_EQUAL(minutes(20), relieved ? 1 : 11);
+	}
+}
+
+/* One window at 81 % does not delay relief, but a second one does. */
+static void test_busy_before(void)
+{
+	for (int times = 1; times <= 2; times++) {
+		begin(1000, 3500);
+		minutes(60);
+		for (int i = 0; i < times; i++) {
+			fleet->vms[0].cpu = 4600;
+			CU_ASSERT_EQUAL(minutes(5), NEVER);
+			fleet->vms[0].cpu = 1000;
+			minutes(60);
+		}
+		fleet->vms[0].cpu = 6500;
+		CU_ASSERT_EQUAL(minutes(20), times == 1 ? 1 : 11);
 	}
 }
 
@@ -198,6 +217,53 @@ static void test_no_help(void)
 	begin(0, 0);
 	fleet->nodes[1].cpu = 9000;
 	minutes(20);
+	STAYS(MSG_LOAD_NO_USE);
+}
+
+/* n1 has an interface of that speed, and its last migration to n2 was slow. */
+static void set_interface(uint32_t mbit)
+{
+	Wire__NetAddress address = WIRE__NET_ADDRESS__INIT, *addresses = &address;
+	Wire__Node node = *state_node(fleet->state, 1);
+	Wire__LinkSpeed link = *node.links[0], *links = &link;
+	Wire__NodeFacts facts = *node.facts;
+	struct update update;
+	Wire__Node *copy;
+
+	node.address = address.address = (char *)"192.0.2.1";
+	address.mbit = mbit;
+	facts.addresses = &addresses;
+	facts.n_addresses = 1;
+	link.bytes_s = 10 << 20;
+	node.facts = &facts;
+	node.links = &links;
+	copy = wire_dup(&node.base);
+	update_init(&update);
+	state_put(fleet->state, WIRE__TABLE__TABLE_NODE, 1, &copy->base, &update);
+	update_reset(&update);
+	wire_free(copy);
+}
+
+static void test_huge_vm(void)
+{
+	if (fleet)
+		fleet_free(fleet);
+	held = 0;
+	fleet = fleet_new(3, CPUS, 4 << 20);
+	fleet_add(fleet, 1, 512 << 10, 4500);
+	fleet_add(fleet, 1, 512 << 10, 4500);
+	fleet->nodes[3].cpu = 1000;
+	fleet_set(fleet, SET_MIGRATION_MAX_TOTAL_S, "0");
+	set_interface(1000);
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	set_interface(100000);
+	/* n2 is idler, but the copy would take 15 hours. */
+	CU_ASSERT(balance_moves(&fleet->view, &move, 1) == 1 && move.to == 3);
+	fleet_set(fleet, SET_MIGRATION_BANDWIDTH_MIB_S, "50");
+	STAYS(MSG_LOAD_NO_USE);
+	/* A generous limit makes no interface faster. */
+	fleet_set(fleet, SET_MIGRATION_BANDWIDTH_MIB_S, "5000");
+	set_interface(1000);
 	STAYS(MSG_LOAD_NO_USE);
 }
 
@@ -254,11 +320,51 @@ static void test_own_fault(void)
 	fleet->vms[0].memory_wait = fleet->nodes[1].memory_wait = 300;
 	CU_ASSERT_EQUAL(minutes(20), NEVER);
 	STAYS(MSG_LOAD_OWN_MEMORY);
-	begin(100, 100);
+}
+
+static void test_slow_disks(void)
+{
+	static struct balance_decision decision;
+
+	begin(4500, 4500);
+	fleet->nodes[2].cpu = fleet->nodes[3].cpu = 5000;
+	for (uint32_t v = 2; v < 2 + BALANCE_FINDINGS_MAX; v++) {
+		fleet_add(fleet, 2, 128, 0);
+		fleet->vms[v].io_wait = v == 7 ? 900 : 600;
+	}
 	fleet->vms[0].io_wait = 300;
-	CU_ASSERT(minutes(20) == NEVER && !finding.node);
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	balance_decide(&fleet->view, false, &decision);
+	CU_ASSERT_EQUAL(decision.findings_n, 2);
+	CU_ASSERT(said_is(decision.findings[0].text, MSG_LOAD_NO_ROOM, NULL));
+	CU_ASSERT(said_has(decision.findings[1].text,
+			   SAID(MSG_LOAD_SLOW_STORAGE, "symptom", MSG_LOAD_VM_DISK, "vm=vm7")));
 	limit_waits(0, 5, 0);
-	STAYS(MSG_LOAD_SLOW_STORAGE);
+	balance_decide(&fleet->view, false, &decision);
+	CU_ASSERT(decision.findings_n == 3 && decision.findings[1].vm == 1);
+}
+
+/* Two of its eight vCPUs run at half speed, so it needs two CPUs on another node. */
+static void test_idle_vcpus(void)
+{
+	Wire__Vm *vm;
+
+	begin(5500, 1000);
+	held = 1;
+	vm = fleet_open(fleet, 1);
+	vm->essence->vcpus = 10;
+	vm->essence->vcpus_now = 8;
+	fleet_put(fleet, vm);
+	fleet->vms[0].wait = 50;
+	fleet->vms[1].wait = 125;
+	fleet->nodes[2].cpu = fleet->nodes[3].cpu = 5100;
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	fleet->nodes[3].cpu = 4900;
+	minutes(1);
+	MOVES(1, 3, WAIT);
+	fleet->vms[0].cpu = 9000;
+	minutes(1);
+	CU_ASSERT_EQUAL(loads_last_of_vm(&fleet->loads, 2)->load.last.of[LOAD_CPU], 2000);
 }
 
 static void test_memory(void)
@@ -308,4 +414,6 @@ UNIT_MAIN("clusterd/core/balance/pressure", { "spike", test_spike }, { "lasting"
 	  { "many small", test_many_small }, { "no help", test_no_help },
 	  { "placement", test_placement }, { "cheaper one moves", test_cheaper_one_moves },
 	  { "own fault", test_own_fault }, { "memory", test_memory },
+	  { "huge VM", test_huge_vm }, { "slow disks", test_slow_disks },
+	  { "idle vCPUs", test_idle_vcpus }, { "busy before", test_busy_before },
 	  { "memory of a VM", test_memory_of_vm }, { "absurd reports", test_absurd_reports })
