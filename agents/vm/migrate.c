@@ -786,15 +786,18 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 
 /*
  * After it was saved it went on, and ended in another way: the image is older than its disks. A
- * live save destroys the guest itself, and an earlier agent may have ordered that.
+ * live save destroys or kills the guest itself, and an earlier agent may have ordered that.
  */
 static bool ended_otherwise(struct agent *agent, struct guest *guest)
 {
 	bool otherwise;
 
 	pthread_mutex_lock(&agent->lock);
-	otherwise = guest->stopped >= 0 && guest->stopped != VIR_DOMAIN_EVENT_STOPPED_SAVED &&
-		    (guest->stopped != VIR_DOMAIN_EVENT_STOPPED_DESTROYED || guest->has_run);
+	if (guest->save_was_live || guest->stopped == VIR_DOMAIN_EVENT_STOPPED_DESTROYED)
+		otherwise = guest->has_run;
+	else
+		otherwise = guest->stopped >= 0;
+	otherwise &= guest->stopped != VIR_DOMAIN_EVENT_STOPPED_SAVED;
 	pthread_mutex_unlock(&agent->lock);
 	return otherwise;
 }
@@ -830,10 +833,15 @@ static void run_save(struct request *request, virConnectPtr conn, bool live, str
 static int begin_save(struct request *request, bool live)
 {
 	struct guest *guest = request->guest;
+	pid_t pid;
+	bool is_gone = !live && qemu_process_find(guest->uuid, &pid) == -ESRCH;
 	int r;
 
 	pthread_mutex_lock(&request->agent->lock);
 	r = begin_job_locked(request);
+	/* Without a guest, the order only asks what has become of the last save. */
+	if (r == 0 && !is_gone)
+		guest->save_was_live = live;
 	if (r == 0 && live) {
 		guest->move.is_live_save = true;
 		guest->move.upset = NULL;

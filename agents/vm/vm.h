@@ -89,6 +89,7 @@ struct guest {
 	bool ending;   /* its end was ordered by us */
 	bool handed_over; /* since its last move stopped it, it has not run here, nor will it */
 	bool has_run;     /* it was seen to run, and no save of ours has begun since */
+	bool save_was_live; /* the last save has cleared has_run */
 	unsigned jobs; /* moves and saves of ours on it */
 	bool pressed; /* a call waits for what its agent does */
 	unsigned making; /* starts and restores of ours that have not come back */

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <libvirt/virterror.h>
@@ -33,6 +34,7 @@ enum {
 	SLOWEST_MIB_S = 8,
 	ANY_MIB_S = 1 << 20,
 	SPARE_MIB = 1024, /* for devices, video memory, and a pause that comes late */
+	RESERVE_MIB = 512, /* that stays free for the disks of other guests */
 };
 
 /* The thread that steers libvirt's job, over a connection of its own. */
@@ -42,7 +44,7 @@ struct pacer {
 	const atomic_bool *cancel;
 	uint64_t size_limit;
 	atomic_bool is_over;
-	bool has_begun, is_limited, has_paused;
+	bool has_begun, is_limited, has_paused, lacks_space;
 	int fd;
 	off_t flushed;
 };
@@ -124,6 +126,15 @@ static unsigned long long current_pass(virDomainPtr domain)
 	return operation == VIR_DOMAIN_JOB_OPERATION_SNAPSHOT ? pass : 0;
 }
 
+/* The space that was free at the start is not reserved: other nodes may be saving, too. */
+static bool volume_is_nearly_full(int fd)
+{
+	struct statvfs fs;
+
+	return fd >= 0 && fstatvfs(fd, &fs) == 0 &&
+	       (uint64_t)fs.f_bavail * fs.f_frsize >> 20 < RESERVE_MIB;
+}
+
 /* The guest runs for one pass only: the destination reads every further one during the pause. */
 static void pace_once(struct pacer *pacer)
 {
@@ -134,7 +145,8 @@ static void pace_once(struct pacer *pacer)
 	if (!pacer->has_begun)
 		pacer->is_limited = limit_draft_writer(pacer);
 	pacer->has_begun = true;
-	if (atomic_load(pacer->cancel)) {
+	pacer->lacks_space |= volume_is_nearly_full(pacer->fd);
+	if (atomic_load(pacer->cancel) || pacer->lacks_space) {
 		virDomainAbortJob(pacer->domain);
 		return;
 	}
@@ -178,6 +190,34 @@ static char *memory_snapshot_xml(virDomainPtr domain, const char *draft)
 	return buf_steal_str(&out);
 }
 
+/*
+ * QEMU before 9.0 misses writes of an emulated guest during a live copy, if it can read the marks
+ * of written pages 64 at a time. It does so when the size of the memory is a multiple of that.
+ */
+static bool may_miss_writes(virDomainPtr domain, const char *uuid)
+{
+	enum { FIXED_VERSION = 9000000, WORD_KIB = 64 * 4 };
+	static const char option[] = "\0-m\0";
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
+	char path[64], words[16384] = "";
+	unsigned long version = 0;
+	const char *size;
+	char *unit;
+	pid_t pid;
+
+	if ((xml && strstr(xml, "<domain type='kvm'") == xml) ||
+	    (virConnectGetVersion(virDomainGetConnect(domain), &version) == 0 &&
+	     version >= FIXED_VERSION))
+		return false;
+	if (qemu_process_find(uuid, &pid) < 0)
+		return true;
+	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
+	size = memmem(words, qemu_process_read_file(path, words, sizeof(words) - 1), option,
+		      sizeof(option) - 1);
+	size = size ? strpbrk(size + sizeof(option) - 1, "0123456789") : NULL;
+	return !size || strtoull(size, &unit, 10) % WORD_KIB == 0 || (*unit != 'k' && *unit != 'K');
+}
+
 static bool domain_runs(virDomainPtr domain)
 {
 	int state, reason;
@@ -214,7 +254,9 @@ static enum live_save_result write_draft(virDomainPtr domain, const char *xml, s
 		virDomainSnapshotFree(snapshot);
 		return LIVE_SAVE_DONE;
 	}
-	error = mem_strdup(connection_error());
+	error = mem_strdup(pacer->lacks_space ? "the volume for the VM's memory is nearly full: "
+						"free some space, and try again"
+					      : connection_error());
 	if (!pacer->has_begun && connection_error_code() != VIR_ERR_OPERATION_ABORTED &&
 	    domain_runs(domain)) {
 		fprintf(stderr, "agent kind=vm no-live-save name=%s reason=\"%s\"\n",
@@ -233,8 +275,7 @@ static enum live_save_result finish_draft(virDomainPtr domain, const char *draft
 						    VIR_DOMAIN_SAVE_RUNNING) < 0)
 		*ret_error = mem_strdup(connection_error());
 	else if (!live_save_has_paused(domain))
-		*ret_error = mem_strdup("the VM's state changed while its memory was being saved: "
-					"check it with clusterctl vm show, and try again");
+		*ret_error = mem_strdup(LIVE_SAVE_DISTURBED);
 	else
 		return LIVE_SAVE_DONE;
 	return LIVE_SAVE_FAILED;
@@ -248,7 +289,7 @@ enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint
 	_cleanup_(freep) char *next_xml = migrate_next_definition(domain, false);
 	_cleanup_(connection_close) struct libvirt_connection link = { .uri = uri };
 	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
-	/* Each page is written twice at most, with a header of 8 bytes. */
+	/* Unless the pause comes late, a page is written twice at most, with a header of 8 bytes. */
 	struct pacer pacer = { .draft = draft, .cancel = cancel, .fd = -1,
 			       .size_limit = 2 * memory + memory / 128 +
 					     ((uint64_t)SPARE_MIB << 20) };
@@ -257,7 +298,8 @@ enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint
 	virConnectPtr conn;
 
 	if (!uri || !xml || !memory || free_bytes < pacer.size_limit || !domain_runs(domain) ||
-	    virDomainGetUUIDString(domain, uuid) < 0 || connection_get(&link, &conn) < 0 ||
+	    virDomainGetUUIDString(domain, uuid) < 0 || may_miss_writes(domain, uuid) ||
+	    connection_get(&link, &conn) < 0 ||
 	    connection_domain(conn, uuid, &pacer.domain) < 0)
 		return LIVE_SAVE_UNFIT;
 	result = write_draft(domain, xml, &pacer, ret_error);

@@ -23,11 +23,15 @@ enum live_save_result {
 	LIVE_SAVE_FAILED, /* the guest may be running, paused or gone */
 };
 
+#define LIVE_SAVE_DISTURBED                                                                        \
+	"the VM's state changed while its memory was being saved: check it with clusterctl vm "    \
+	"show, and try again"
+
 /* The caller removes the draft, and frees *ret_error, which is set with LIVE_SAVE_FAILED. */
 enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint64_t free_bytes,
 				    const atomic_bool *cancel, char **ret_error);
 
-/* Whether the guest is paused as a live save pauses it, and not by a user, a crash or a disk. */
+/* Whether the guest is paused as a live save pauses it, and not by a user or a disk. */
 bool live_save_has_paused(virDomainPtr domain);
 
 #endif

@@ -243,9 +243,11 @@ static int memory_save(virDomainPtr domain, const char *path)
 static enum live_save_result save_live(virDomainPtr domain, const char *path,
 				       const atomic_bool *cancel, char **ret_error)
 {
-	char draft[PATH_SIZE];
+	enum { HUGE_END_MS = 9 * 60 * 1000 };
+	char draft[PATH_SIZE], uuid[VIR_UUID_STRING_BUFLEN];
 	enum live_save_result result =
 		live_save_run(domain, draft_of(path, draft), free_bytes(path), cancel, ret_error);
+	int r;
 
 	if (result != LIVE_SAVE_DONE)
 		return result;
@@ -257,8 +259,19 @@ static enum live_save_result save_live(virDomainPtr domain, const char *path,
 		*ret_error = mem_printf("%.300s cannot be renamed: %s", draft, strerror(errno));
 		return LIVE_SAVE_FAILED;
 	}
-	/* After an error QEMU may still be ending, so the image stays, and the caller looks. */
-	virDomainDestroy(domain);
+	r = file_sync_with(path, 0) ?: sync_parent(path);
+	if (r < 0) {
+		*ret_error = mem_printf("%.300s cannot be synced: %s", path, strerror(-r));
+		return LIVE_SAVE_FAILED;
+	}
+	/* The storage may have taken long, and no job has kept others from resuming the guest. */
+	if (virDomainGetUUIDString(domain, uuid) < 0 || !live_save_has_paused(domain)) {
+		*ret_error = mem_strdup(LIVE_SAVE_DISTURBED);
+		return LIVE_SAVE_FAILED;
+	}
+	/* After an error QEMU may be ending, and must not be taken for a guest that can go on. */
+	if (virDomainDestroy(domain) < 0)
+		qemu_process_kill(uuid, HUGE_END_MS);
 	return LIVE_SAVE_DONE;
 }
 

@@ -111,6 +111,15 @@ until_true "another agent has started" has_new_agent
 lab exec "$from" rm $hook
 goes_on "$to"
 
+note "libvirtd dies while it ends QEMU"
+hold_draft
+signal STOP "$qemu"
+signal CONT "$agent"
+is_told_to_end() { lab exec "$from" grep -E '^ShdPnd:.*[4-7c-f]...$' "/proc/$qemu/status" || no_qemu "$from" $name; }
+until_true "QEMU is told to end" is_told_to_end
+signal KILL "$libvirtd"
+goes_on "$to"
+
 note "the guest runs on after a complete draft, and dies with the agent: it boots from its disks"
 hold_draft
 done_ lab exec "$from" virsh resume $name
