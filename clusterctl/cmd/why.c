@@ -190,7 +190,8 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 static const char *subject_for(const struct explain_node *node, const char *why)
 {
 	static const char *const verbs[] = { "accepts ", "cannot ", "could ", "does ", "has ",
-					     "hosts ", "is ", "lacks ", "may ", "would ", NULL };
+					     "hosts ", "is ", "lacks ", "may ", "supports ",
+					     "would ", NULL };
 
 	if (node->verdict == JUDGE_APART)
 		return "";

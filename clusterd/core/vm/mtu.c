@@ -77,7 +77,8 @@ const Wire__Nic *mtu_lost_by_move(const struct state *state, const Wire__Vm *vm,
 	for (size_t i = 0; i < runs->n_nics; i++) {
 		const Wire__Nic *nic = runs->nics[i];
 
-		if (mtu_exceeds(nic, to) && mtu_of_bridge(nic, to) < mtu_of_bridge(nic, owner))
+		if (mtu_exceeds(nic, to) &&
+		    mtu_of_bridge(nic, to) < (mtu_of_bridge(nic, owner) ?: nic->mtu))
 			return nic;
 	}
 	return NULL;

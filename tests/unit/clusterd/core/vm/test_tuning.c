@@ -135,6 +135,9 @@ static void test_small_bridges(void)
 	REFUSED(request(world, "vm-nic-add",
 			json_pack("{s:s,s:s,s:s}", "name", "a", "bridge", "br0", "mtu", "9001")),
 		MSG_PLACE_SMALL_MTU);
+	world_set_bridge(world, 2, 0);
+	world_settle(world, 2000);
+	REFUSED(world_move(world, "a", 3, LIVE), MSG_PLACE_SMALL_MTU);
 	/* Without a better node it fails over anyway, and can move to one that is no worse. */
 	world_kill_node(world, 2);
 	world_settle(world, 60000);
