@@ -35,7 +35,7 @@ static void lines_of_mode(struct table *table, const json_t *balance)
 
 static void lines_of_plan(struct table *table, const json_t *balance)
 {
-	const char *label = field_true(balance, "automatic") ? "next" : "recommended";
+	const char *label = field_true(balance, "automatic") ? "next round" : "recommended";
 	const json_t *moves = json_object_get(balance, "moves"), *item;
 	size_t i;
 

@@ -88,7 +88,8 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES,
 		.run = cmd_node_resume,
 		.brief = "let a node accept VMs again",
-		.help = "Ends a node's drain or quarantine, and clears placement=no.",
+		.help = "Ends a node's drain or quarantine, and clears placement=no. The balancer "
+			"then forgets the node's crashes, and gives it its share of the VMs.",
 		.example = "  clusterctl node resume n2 --failback",
 	},
 	{

@@ -37,7 +37,8 @@ static const struct cli_command commands[] = {
 		.brief = "spread the VMs evenly over the nodes",
 		.help = "Shows which VMs should move so that no node is overloaded, and memory use "
 			"and recent load are about even; --now moves them. To see what the "
-			"cluster does automatically, use balance status.",
+			"cluster does automatically, use balance status. To control that, use "
+			"balance pause, balance resume, and the setting balance.mode.",
 		.example = "  clusterctl balance\n"
 			   "  clusterctl balance --now",
 	},

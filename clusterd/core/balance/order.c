@@ -293,12 +293,14 @@ static uint64_t nodes_ever(void *userdata, uint32_t at)
 	return nodes;
 }
 
-static bool can_get_share(struct order *order, const struct movable *movable, uint32_t node)
+static const Wire__Vm *vm_for_share(struct order *order, const struct movable *movable,
+				    uint32_t node)
 {
 	const struct repair repair = { order->projected.assignment, movable, order->targets };
 	struct repair_move move;
 
-	return repair_share(&repair, node, order->projected.taking, &move);
+	return repair_share(&repair, node, order->projected.taking, &move) ? vm_at(order, move.vm)
+									   : NULL;
 }
 
 uint64_t order_satisfied(struct order *order)
@@ -307,13 +309,32 @@ uint64_t order_satisfied(struct order *order)
 	uint64_t nodes = 0;
 
 	for (uint64_t left = nodes_wanting_share(order); left; left &= left - 1)
-		if (!can_get_share(order, &ever, plan_lowest(left)))
+		if (!vm_for_share(order, &ever, plan_lowest(left)))
 			nodes |= left & -left;
 	return nodes;
 }
 
+static bool say_no_share(struct order *order, const Wire__Node *node, struct balance_finding *ret)
+{
+	const struct movable ever = { nodes_ever, order };
+	const Wire__Vm *vm = vm_for_share(order, &ever, ret->node);
+	char room[ARBITER_WHY_SIZE];
+	const char *why;
+
+	if (!vm)
+		return false;
+	why = arbiter_vm_stays(order->view->state, order->view->clock_ms, vm, room);
+	if (!why && (arbiter_nodes_left(vm, order->view->clock_ms) & plan_bit(ret->node)))
+		why = MSG_ARBITER_VM_LEFT;
+	if (!why)
+		snprintf(room, sizeof(room), MSG_ARBITER_VM_UNFIT, vm->name, node->name);
+	record_linef(ret->text, sizeof(ret->text), MSG_ARBITER_NO_SHARE, node->name, vm->name,
+		     why ? why : room);
+	return true;
+}
+
 static bool node_finding(struct order *order, const struct movable *movable, uint32_t id,
-			 bool lacks_share, struct balance_finding *ret)
+			 struct balance_finding *ret)
 {
 	const Wire__Node *node = state_node(order->view->state, id);
 
@@ -324,8 +345,8 @@ static bool node_finding(struct order *order, const struct movable *movable, uin
 		snprintf(ret->text, sizeof(ret->text), MSG_ARBITER_KEEPS_FAILING, node->name);
 		return true;
 	}
-	snprintf(ret->text, sizeof(ret->text), MSG_ARBITER_NO_SHARE, node->name, node->name);
-	return lacks_share && !can_get_share(order, movable, id);
+	return node->wants_share && !vm_for_share(order, movable, id) &&
+	       say_no_share(order, node, ret);
 }
 
 static bool vm_finding(struct order *order, uint32_t at, struct balance_finding *ret)
@@ -348,12 +369,10 @@ static bool vm_finding(struct order *order, uint32_t at, struct balance_finding 
 size_t order_findings(struct order *order, const struct movable *movable,
 		      struct balance_finding *ret, size_t max)
 {
-	uint64_t lacking = nodes_wanting_share(order) & ~order_satisfied(order);
 	size_t n = 0;
 
 	for (uint64_t left = order->projected.taking; left && n < max; left &= left - 1)
-		n += node_finding(order, movable, plan_lowest(left), lacking & left & -left,
-				  &ret[n]);
+		n += node_finding(order, movable, plan_lowest(left), &ret[n]);
 	for (uint32_t v = 0; v < order->projected.layout.cluster.vms_n && n < max; v++)
 		n += vm_finding(order, v, &ret[n]);
 	return n;
