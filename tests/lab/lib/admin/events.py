@@ -523,3 +523,26 @@ class IncidentApprove(NodeIsCut):
 class IncidentDeny(IncidentApprove):
     """The administrator forbids the fencing at first."""
     command, denies = "incident deny", True
+
+
+class Misplace(Step):
+    """The VM gets a rule against its node. The turn lasts until the balancer has dealt with that, or is held back."""
+    command, weight, changes, is_alone = "a VM is misplaced", 10, {"no_balance", "possible_owners", "node"}, True
+
+    @classmethod
+    def suits(cls, vm):
+        return vm["state"] == "running" and vm["drain"] == "live"
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        args = super().draw(chance, look, number)
+        return args if args and look.cluster["level"] >= 3 and look.key(args["vm"]) in look.near_vms() else None
+
+    def do(self, world, before, with_plan):
+        def is_dealt_with():
+            balancer = world.near.ask(do="balance")
+            return balancer["waits"] or not balancer["moves"]
+
+        others = [node for node in before.cluster["nodes"] if node != before.vm(self.vm)["node"]]
+        if not world.ctl("vm", "set", self.vm, "balance=yes", f"owners={','.join(others)}").status:
+            world.wait_for("the balancer has acted", is_dealt_with)

@@ -42,7 +42,7 @@ SETTINGS = {"restart.tries_total": "3", "restart.settle_s": "10", "fence.budget"
             "replica.ask_s": "5"}
 # The balancer acts within seconds. The nodes share this machine, whose load must not keep VMs from all of them.
 BALANCING = {"balance.high_percent": "100", "balance.low_percent": "100", "balance.window_s": "5", "balance.moves_per_hour": "1000",
-             "balance.quiet_s": "3", "balance.probation_s": "5", "balance.mode": "automatic"}
+             "balance.quiet_s": "0", "balance.probation_s": "1", "balance.mode": "automatic"}
 STOP_S = 30
 # Without this, libvirt asks each new QEMU for 398 features of its CPU one by one: see idle_guest.py.
 FEW_QUESTIONS = 'capability_filters = ["cpu-unavailable-features"]'
