@@ -254,7 +254,7 @@ static int64_t memory_part_with(const struct assignment *assignment, uint64_t no
 		has += all_memory(assignment->node[plan_lowest(nodes) - 1].has);
 		used += all_memory(assignment->use.used[plan_lowest(nodes) - 1]);
 	}
-	return used < has ? used * 1000 / has : 1000;
+	return has > 0 && used < has ? used * 1000 / has : 1000;
 }
 
 uint32_t repair_memory_part(const struct assignment *assignment, uint64_t nodes)
