@@ -289,7 +289,7 @@ enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint
 	_cleanup_(freep) char *next_xml = migrate_next_definition(domain, false);
 	_cleanup_(connection_close) struct libvirt_connection link = { .uri = uri };
 	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
-	/* Unless the pause comes late, a page is written twice at most, with a header of 8 bytes. */
+	/* With a timely pause, a page is written twice at most, with a header of 8 bytes. */
 	struct pacer pacer = { .draft = draft, .cancel = cancel, .fd = -1,
 			       .size_limit = 2 * memory + memory / 128 +
 					     ((uint64_t)SPARE_MIB << 20) };
