@@ -133,6 +133,8 @@ export const EFFECTS = {
   "fence remove": removeFence,
   "disarm": (_, options) => `For ${options.for}, no lost node would be fenced, and its VMs would not start elsewhere.`,
   "arm": arm,
+  "balance pause": (_, options) => `For ${options.for || "1h"}, the balancer would migrate no VMs. Failovers and drains continue to work.`,
+  "balance resume": () => "A pause of the balancer would end now.",
   "incident approve": ([id]) => `${lostNode(id)} would be powered off despite the safety limit, along with anything still running on it. ` +
     "Its VMs then start elsewhere.",
   "incident deny": ([id]) => `${lostNode(id)} would not be powered off. Its VMs wait until it returns or is confirmed off.`,

@@ -117,7 +117,7 @@ export function clusterView() {
     heading("Overview", null, halt && action("Start cluster", "cluster start"), disarm && action("Resume fencing", "arm"),
       newVmButton(), action("Balance", "balance"),
       menu("More", action("Consolidate", "consolidate"), action("Show headroom", "headroom"), action("Suspend fencing", "disarm"),
-        action("Stop cluster", "cluster stop"))),
+        action("Pause balancing", "balance pause"), action("Resume balancing", "balance resume"), action("Stop cluster", "cluster stop"))),
     soakLine(),
     jobsCard(),
     figures(),
