@@ -7,6 +7,7 @@
 #include "clusterd/core/balance/comeback.h"
 #include "clusterd/core/balance/relief.h"
 #include "clusterd/core/maintain/maintenance.h"
+#include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/arbiter.h"
 #include "messages/vm.h"
@@ -43,6 +44,20 @@ void apply_unrest_follow(struct apply *apply)
 	}
 	cluster = apply_edit(apply, WIRE__TABLE__TABLE_CLUSTER, state_cluster(apply->state)->id);
 	record_message((ProtobufCMessage **)&cluster->unrest, &unrest.base);
+	apply_commit(apply, cluster);
+}
+
+void apply_unrest_prolong(struct apply *apply)
+{
+	const Wire__Unrest *known = state_cluster(apply->state)->unrest;
+	Wire__Cluster *cluster;
+
+	/* Hundreds of restarts should not write the cluster's record hundreds of times. */
+	if (!known || !known->ended_ms || apply->clock_ms < known->ended_ms + ELAPSED_STEP_MS)
+		return;
+	cluster = apply_edit_cluster(apply);
+	cluster->unrest->kind = WIRE__UNREST__KIND__INCIDENT;
+	cluster->unrest->ended_ms = apply->clock_ms + 1;
 	apply_commit(apply, cluster);
 }
 

@@ -10,6 +10,8 @@ apply_fn apply_balance_pause, apply_balance_step;
 
 /* After each command: notes when unrest begins and ends. */
 void apply_unrest_follow(struct apply *apply);
+/* A VM of an incident is running again: the quiet time starts over. */
+void apply_unrest_prolong(struct apply *apply);
 
 /* Refuses an optional migration against which something has come up since it was planned. */
 bool apply_arbiter_allows(struct apply *apply, const Wire__Vm *vm, const Wire__VmMove *move);

@@ -42,6 +42,7 @@
 
 /*
  * More than the longest window of the budget of fencing; and than the disks that any cluster makes.
+ * The balancer's pause, holds and probations leap with the clock, or they would end early.
  */
 enum { CLOCK_LEAP_MS = 2 * 86400 * 1000, DISKS_LEAP = 1 << 24, EARLIER_MAX = 8 };
 
@@ -75,6 +76,8 @@ static void void_node(struct apply *apply, const Wire__Node *record)
 	node->disk_id = self ? force->disk_id : 0;
 	node->freeze_ms = node->proven = 0;
 	node->pulse = 0;
+	if (node->crashes)
+		node->well_ms += CLOCK_LEAP_MS;
 	node->told_agent = false;
 	/* The node may not have held that lease to the end: its silence proves nothing. */
 	record_message((ProtobufCMessage **)&node->self_fence, NULL);
@@ -144,6 +147,8 @@ static void void_vm(struct apply *apply, const Wire__Vm *record)
 	vm->action_op = 0;
 	vm->tries = 0;
 	vm->tried_nodes = 0;
+	if (vm->held_on)
+		vm->held_ms += CLOCK_LEAP_MS;
 	apply_starts_forget(vm);
 	apply_vm_order_reset(vm);
 	vm->seen = WIRE__VM__SEEN__NOTHING;
@@ -291,6 +296,8 @@ static void begin_cluster(struct apply *apply)
 	cluster->n_voter_disks = 1;
 	record_message((ProtobufCMessage **)&cluster->disarm, NULL);
 	cluster->clock_ms += CLOCK_LEAP_MS;
+	if (cluster->balance_pause)
+		cluster->balance_pause->until_ms += CLOCK_LEAP_MS;
 	cluster->clock_entry = apply->index;
 	apply_commit(apply, cluster);
 }

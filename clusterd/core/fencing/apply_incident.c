@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/balance/apply_balance.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
@@ -337,6 +338,7 @@ void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node)
 		row->node = node;
 		row->up_ms = incident_age_ms(apply, incident);
 		close_incident(apply, incident);
+		apply_unrest_prolong(apply);
 	}
 }
 

@@ -245,6 +245,46 @@ static void test_quiet(void)
 	}
 }
 
+/* The quiet time counts from the last VM that is back, and not from the fencing. */
+static void test_quiet_after_late_restart(void)
+{
+	struct world *world = world_with(3);
+
+	set_vm(world, "c", "owners", "n3");
+	world_kill_node(world, 3);
+	pass(world, 10);
+	set_vm(world, "a", "prefer", "n2");
+	set_vm(world, "c", "owners", "n1,n3");
+	pass(world, 13);
+	CU_ASSERT(world_has(world, "c", 1) && world_has(world, "a", 1));
+	pass(world, 4);
+	CU_ASSERT(world_has(world, "a", 2));
+	world_free(world);
+}
+
+/* A forced cluster advances its clock by days. */
+static void test_forced_cluster(void)
+{
+	struct world *world = world_with(3);
+	uint64_t clock_ms;
+
+	world_move(world, "a", 2, WIRE__VM_MOVE__HOW__LIVE);
+	CU_ASSERT(!ask(world, "balance_pause", json_pack("{s:i}", "for_s", 3600)));
+	pass(world, 1);
+	world_kill_daemon(world, 2);
+	world_kill_node(world, 1);
+	world_kill_node(world, 3);
+	world_force(world, 2, false);
+	world_start_daemon(world, 2);
+	pass(world, 1);
+	clock_ms = state_cluster(state_of(world))->clock_ms;
+	CU_ASSERT(state_cluster(state_of(world))->forced != NULL);
+	CU_ASSERT(arbiter_pause_left_ms(state_of(world), clock_ms) > 0);
+	CU_ASSERT(arbiter_left_ms(state_of(world), SET_BALANCE_HOLD_S,
+				  world_vm(world, "a")->held_ms, clock_ms) > 0);
+	world_free(world);
+}
+
 static void test_hold(void)
 {
 	struct world *world = world_with(3);
@@ -492,4 +532,5 @@ UNIT_MAIN("clusterd/core/balance/arbiter", { "rules", test_rules },
 	  { "budget", test_budget }, { "comeback", test_comeback },
 	  { "a reboot is no crash", test_reboot_is_no_crash }, { "headroom", test_headroom },
 	  { "a broken destination", test_broken_destination }, { "too large", test_too_large },
-	  { "older level", test_older_level })
+	  { "quiet after a late restart", test_quiet_after_late_restart },
+	  { "a forced cluster", test_forced_cluster }, { "older level", test_older_level })
