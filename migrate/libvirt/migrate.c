@@ -61,7 +61,8 @@ struct watcher {
 	const struct migration *move;
 	virConnectPtr call; /* the connection of the call that is watched */
 	struct libvirt_connection link;
-	uint64_t lost_ms; /* when that was found to be gone; 0: it is there */
+	virDomainPtr domain; /* on link; NULL: not looked up yet */
+	uint64_t lost_ms; /* when link was found to be gone; 0: it is there */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t ended_cond;
@@ -501,6 +502,13 @@ static enum abort_reason must_abort(const struct watcher *w, uint64_t now_ms)
 	return ABORT_NONE;
 }
 
+static void watcher_disconnect(struct watcher *w)
+{
+	if (w->domain)
+		virDomainFree(steal_ptr(w->domain));
+	connection_close(&w->link);
+}
+
 /*
  * The call that is watched ends with its own connection. Ours may be lost while that lives on, and
  * is opened anew; but only when the other one has outlived it, for to open one to a libvirtd that
@@ -511,8 +519,10 @@ static bool reaches_libvirt(struct watcher *w, virConnectPtr *ret_conn)
 {
 	uint64_t now_ms = clock_ms();
 
+	if (w->domain && virDomainGetConnect(w->domain) != w->link.conn)
+		virDomainFree(steal_ptr(w->domain));
 	if (w->link.conn && virConnectIsAlive(w->link.conn) != 1) {
-		connection_close(&w->link);
+		watcher_disconnect(w);
 		w->lost_ms = now_ms;
 	}
 	if (virConnectIsAlive(w->call) != 1 || (w->lost_ms && now_ms < w->lost_ms + OUTLIVED_MS) ||
@@ -524,21 +534,21 @@ static bool reaches_libvirt(struct watcher *w, virConnectPtr *ret_conn)
 
 static void watch_once(struct watcher *w)
 {
-	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	virConnectPtr conn;
 	uint64_t now_ms;
 
 	copy_sockets_limit(&w->sockets, DISK_SILENCE_MS);
-	if (!reaches_libvirt(w, &conn) || connection_domain(conn, w->move->uuid, &domain) < 0)
+	if (!reaches_libvirt(w, &conn) ||
+	    (!w->domain && connection_domain(conn, w->move->uuid, &w->domain) < 0))
 		return;
-	look_at_job(w, domain);
+	look_at_job(w, w->domain);
 	watch_tls_limit(w);
 	now_ms = clock_ms();
 	w->aborted = must_abort(w, now_ms);
 	/* An abort before the job began has no effect: send it again. */
 	if (w->aborted != ABORT_NONE && now_ms > w->aborted_ms + 500) {
 		if (!w->sees_backup)
-			virDomainAbortJob(domain);
+			virDomainAbortJob(w->domain);
 		w->aborted_ms = now_ms;
 	}
 	w->stuck.is_aborted = w->aborted != ABORT_NONE && !w->sees_backup;
@@ -564,7 +574,7 @@ static void *migration_watch_thread(void *context)
 
 	while (!wait_for_end(w))
 		watch_once(w);
-	connection_close(&w->link);
+	watcher_disconnect(w);
 	return NULL;
 }
 
