@@ -26,14 +26,28 @@ struct watch {
 };
 
 /* No event contradicts the standstill, and no event can have been missed. */
+static bool events_show_standstill(const struct agent *agent, const struct guest *guest)
+{
+	return guest->move.active && guest->move.suspended && !guest->move.resumed &&
+	       !guest->ending && agent->connected && !agent->lost &&
+	       agent->life == guest->move.life;
+}
+
+bool guest_awaits_hand_over_locked(struct agent *agent, struct guest *guest)
+{
+	bool stands;
+
+	pthread_mutex_lock(&agent->lock);
+	stands = events_show_standstill(agent, guest) && guest->stopped < 0 &&
+		 !guest->move.is_answered;
+	pthread_mutex_unlock(&agent->lock);
+	return stands && guest->last.state == DOMAIN_STATE_PAUSED;
+}
+
 static bool goes_on_locked(const struct watch *w)
 {
-	const struct agent *agent = w->agent;
-	const struct guest *guest = w->guest;
-
-	return guest->move.active && guest->move.suspended &&
-	       guest->move.suspended_ms == w->move.suspended_ms && !guest->move.resumed &&
-	       !guest->ending && agent->connected && !agent->lost && agent->life == w->move.life;
+	return events_show_standstill(w->agent, w->guest) &&
+	       w->guest->move.suspended_ms == w->move.suspended_ms;
 }
 
 static bool goes_on(void *context)

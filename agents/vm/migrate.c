@@ -15,6 +15,7 @@
 #include "agents/vm/way_on.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "file/file.h"
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/departure.h"
@@ -25,6 +26,7 @@
 #include "migrate/libvirt/postcopy.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/saved_memory.h"
+#include "migrate/libvirt/vcpu_time.h"
 #include "migrate/libvirt/write_lock.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -388,6 +390,8 @@ static bool may_try_again(struct request *request, virConnectPtr conn)
 static void try_methods(struct request *request, virConnectPtr conn, struct migration *move,
 			struct forecast ahead, struct outcome *ret)
 {
+	int counter = vcpu_time_prepare();
+
 	do {
 		pthread_mutex_lock(&request->agent->lock);
 		request->guest->move.ahead = ahead;
@@ -396,6 +400,7 @@ static void try_methods(struct request *request, virConnectPtr conn, struct migr
 		migrate_run(conn, move, ret);
 		ahead = (struct forecast){ 0 };
 	} while (take_next_method(request, move, ret) && may_try_again(request, conn));
+	closep(&counter);
 }
 
 static struct migration migration_of(struct request *request)
@@ -755,9 +760,14 @@ void vm_do_hand_over(struct request *request, struct libvirt_connection *link)
 	 */
 	if (guest_lock(request->guest, LOCK_MS) == 0) {
 		guest_gone_locked(request->agent, request->guest);
+		request_finish_locked(request, WIRE__AGENT_REPLY__CODE__OK, outcome.text);
 		guest_unlock(request->guest);
+	} else {
+		request_finish_told(request, WIRE__AGENT_REPLY__CODE__OK, outcome.text, NULL);
 	}
-	request_finish_told(request, WIRE__AGENT_REPLY__CODE__OK, outcome.text, NULL);
+	pthread_mutex_lock(&request->agent->lock);
+	request->guest->move.is_answered = true;
+	pthread_mutex_unlock(&request->agent->lock);
 	guest_queue_look(request->agent, request->guest, (struct guest_look){ 0 });
 }
 

@@ -172,7 +172,8 @@ static bool is_as_told(const struct pass *pass, size_t i)
 	/* Another thread is looking at the guest. */
 	if (guest_lock(guest, 0) < 0)
 		return true;
-	if (found->record && is_definition_due(pass, i))
+	if (found->record && is_definition_due(pass, i) &&
+	    !guest_awaits_hand_over_locked(pass->agent, guest))
 		note_snapshot(guest, found->record);
 	if (!found->record && !found->pid)
 		same = guest->told && guest->last.state == DOMAIN_STATE_ABSENT;

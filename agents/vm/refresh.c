@@ -286,7 +286,8 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 		guest_queue_look(agent, guest, how);
 		return;
 	}
-	guest_look_locked(agent, guest, link);
+	if (!guest_awaits_hand_over_locked(agent, guest))
+		guest_look_locked(agent, guest, link);
 	/* "Suspended" at the destination comes before libvirt has ended its job. */
 	for (int i = 0;
 	     i < SETTLE_TRIES && how.settle && guest->last.state == DOMAIN_STATE_INCOMING; i++) {
@@ -304,7 +305,7 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	guest->look_live = false;
 	pthread_mutex_unlock(&agent->lock);
 	/* The definition is not final before the guest runs: QEMU may lack CPU features. */
-	if ((how.live || !guest->live_told) &&
+	if ((how.live || !guest->live_told) && !guest_awaits_hand_over_locked(agent, guest) &&
 	    (guest->last.state == DOMAIN_STATE_RUNNING || !guest_is_being_made(agent, guest)))
 		tell_live_locked(agent, guest, link);
 	guest_unlock(guest);
@@ -428,7 +429,8 @@ void guest_tell_watch(struct agent *agent, struct guest *guest, uint64_t watch,
 		tell_unknown(agent, guest);
 		return;
 	}
-	guest_look_locked(agent, guest, link);
+	if (!guest_awaits_hand_over_locked(agent, guest))
+		guest_look_locked(agent, guest, link);
 	guest->arrival_noted = false;
 	note_arriving_disks(agent, guest, link);
 	news = guest_news_locked(agent, guest);

@@ -98,20 +98,25 @@ void request_finish(struct request *request, struct libvirt_connection *link,
 	guest_unlock(guest);
 }
 
-void request_finish_told(struct request *request, Wire__AgentReply__Code code, const char *text,
-			 const char *doubt)
+void request_finish_locked(struct request *request, Wire__AgentReply__Code code, const char *text)
 {
 	_cleanup_(wire_freep) Wire__AgentReply *reply = wire_new(&wire__agent_reply__descriptor);
 
 	reply->code = code;
 	vm_set_text(&reply->text, text);
+	answer_with_news(request, reply);
+}
+
+void request_finish_told(struct request *request, Wire__AgentReply__Code code, const char *text,
+			 const char *doubt)
+{
 	if (guest_lock(request->guest, 0) < 0) {
-		request_answer(request, reply);
+		answer_plainly(request, code, text);
 		return;
 	}
 	if (doubt)
 		guest_doubt_locked(request->guest, doubt);
-	answer_with_news(request, reply);
+	request_finish_locked(request, code, text);
 	guest_unlock(request->guest);
 }
 

@@ -14,16 +14,6 @@
 
 #define STATUS_DIR "/run/libvirt/qemu"
 
-/*
- * libvirt writes the file just before it ends the source of a migration, and then answers nothing
- * about it for 200 ms. A look would hold the guest's lock for that long, which the hand-over needs
- * for its report. If the migration fails, its end brings a look.
- */
-static bool awaits_hand_over(const struct guest *guest)
-{
-	return guest->move.active && guest->move.suspended && !guest->move.resumed;
-}
-
 static void status_file_queue_look(struct agent *agent, const char *name, size_t len)
 {
 	struct guest *guest = NULL;
@@ -34,8 +24,6 @@ static void status_file_queue_look(struct agent *agent, const char *name, size_t
 		    strlen(agent->guests[i]->name) == len &&
 		    memcmp(agent->guests[i]->name, name, len) == 0)
 			guest = agent->guests[i];
-	if (guest && awaits_hand_over(guest))
-		guest = NULL;
 	pthread_mutex_unlock(&agent->lock);
 	if (guest)
 		guest_queue_event(agent, guest, (struct guest_look){ .live = true });

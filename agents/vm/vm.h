@@ -56,6 +56,7 @@ struct vm_move {
 	pid_t pid;
 	uint64_t suspended_ms;
 	uint64_t asked_ms; /* when we were first asked to hand it over; 0: not yet */
+	bool is_answered; /* the hand-over has succeeded, and needs the lock no more */
 	struct migrate_progress last; /* as it was reported */
 	struct forecast ahead;     /* before it began; all 0: nothing was foreseen */
 	struct copy_method method;
@@ -327,6 +328,8 @@ void request_finish(struct request *request, struct libvirt_connection *link,
  */
 void request_finish_told(struct request *request, Wire__AgentReply__Code code, const char *text,
 			 const char *doubt);
+/* Answers with what the last look found; the caller holds the guest's lock. */
+void request_finish_locked(struct request *request, Wire__AgentReply__Code code, const char *text);
 Wire__AgentReply__Code request_code(enum outcome_code code);
 
 /* ---- handover_watch.c */
@@ -336,6 +339,12 @@ Wire__AgentReply__Code request_code(enum outcome_code code);
  * from now on until it is gone.
  */
 void guest_watch_standstill(struct agent *agent, struct guest *guest, virConnectPtr events);
+/*
+ * Whether the last look found the guest paused at the end of a move, and no event has come since.
+ * Routine looks then leave libvirt alone: it answers nothing about the guest for 200 ms while it
+ * ends it, and the hand-over needs the guest's lock for its report. The move's end brings a look.
+ */
+bool guest_awaits_hand_over_locked(struct agent *agent, struct guest *guest);
 /*
  * libvirtd was away, or is, so that events of its last move may have been missed: has it ended the
  * guest since, at the end of that move, or was about to? Then notes handed_over. Gives that.

@@ -25,6 +25,11 @@ static int open_counter(pid_t thread)
 	return (int)syscall(SYS_perf_event_open, &what, thread, -1, -1, PERF_FLAG_FD_CLOEXEC);
 }
 
+int vcpu_time_prepare(void)
+{
+	return open_counter(0);
+}
+
 int vcpu_time_open(pid_t pid, struct vcpu_clock *ret)
 {
 	_cleanup_(freep) pid_t *threads = mem_array(THREADS_MAX, sizeof(*threads));

@@ -24,4 +24,10 @@ void vcpu_time_close(struct vcpu_clock *meter);
 /* The time of all of them together; -errno. */
 int vcpu_time_read(const struct vcpu_clock *meter, uint64_t *ret_ns);
 
+/*
+ * The kernel takes 10 ms or more to open a node's first counter, and a source may end meanwhile.
+ * vcpu_time_open() is quick until the caller closes the returned descriptor; -1: there is none.
+ */
+int vcpu_time_prepare(void);
+
 #endif
