@@ -17,6 +17,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/core.h"
+#include "clusterd/core/state/feature.h"
 #include "wire/command.h"
 #include "wire/message.h"
 
@@ -29,6 +30,9 @@ enum {
 	CHANGE_EVERY = 4,		/* chunks of a snapshot */
 	STARTS = 20,			/* VMs that are off, behind the others */
 	REPORTS = 20,
+	CPUS = 32,
+	IDLE_WARM_S = 1200, IDLE_S = 600, IDLE_REPORT_S = 60,
+	APART_EVERY = 10,		/* two of so many VMs must be kept apart */
 	VM_MIB = 1024, QEMU_MIB = 266,	/* what one needs */
 };
 
@@ -52,6 +56,7 @@ struct flight {
 struct fixture {
 	uint32_t nodes, vms;
 	uint32_t unplaced;		/* the last of the VMs are too large for any node */
+	bool is_idle;			/* only load is reported, and the balancer is on */
 	struct subject leader, joiner;	/* a joiner without a core is not there */
 	struct flight *flights;
 	size_t first, last, cap;
@@ -156,8 +161,9 @@ static void load_record(struct core *core, uint32_t table, uint64_t id,
 	assert(r == 0);
 }
 
-static void load_cluster(struct core *core)
+static void load_cluster(const struct fixture *fixture, struct core *core)
 {
+	Wire__Setting mode = WIRE__SETTING__INIT;
 	Wire__Cluster cluster = WIRE__CLUSTER__INIT;
 	uint32_t voters[] = { 1, 2, 3 };
 
@@ -166,7 +172,13 @@ static void load_cluster(struct core *core)
 	cluster.uuid = (char *)"12345678-9abc-4def-8123-456789abcdef";
 	cluster.voters = voters;
 	cluster.n_voters = ARRAY_SIZE(voters);
+	cluster.feature_level = fixture->is_idle ? FEATURE_ARBITER : 0;
 	load_record(core, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
+	mode.id = SET_BALANCE_MODE + 1;
+	mode.name = (char *)"balance.mode";
+	mode.value = (char *)"automatic";
+	if (fixture->is_idle)
+		load_record(core, WIRE__TABLE__TABLE_SETTING, mode.id, &mode.base);
 }
 
 /* Some 60 % of it are used, so that any node may die. */
@@ -184,6 +196,7 @@ static void tell_facts(const struct fixture *fixture, Wire__NodeFacts *ret,
 		buf_printf(ret_machines, "%spc-%s-%d.%d", type ? " " : "",
 			   type < 60 ? "i440fx" : "q35", type % 60 / 10 + 2, type % 10);
 	ret->memory_mib = node_mib(fixture);
+	ret->cpus = CPUS;
 	ret->agent_ok = ret->kvm = true;
 	ret->machines = (char *)buf_str(ret_machines);
 	ret->cpu_vendor = (char *)"Intel";
@@ -222,7 +235,7 @@ static void load_vm(const struct fixture *fixture, struct core *core, uint32_t n
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
 	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
 	Wire__Holder holder = WIRE__HOLDER__INIT, *holders = &holder;
-	char name[32], uuid[40], source[80], xml[XML_BYTES + 1];
+	char name[32], label[32], uuid[40], source[80], xml[XML_BYTES + 1];
 
 	snprintf(name, sizeof(name), "vm-%" PRIu32, number);
 	snprintf(uuid, sizeof(uuid), "00000000-0000-4000-8000-%012" PRIx32, number);
@@ -252,6 +265,9 @@ static void load_vm(const struct fixture *fixture, struct core *core, uint32_t n
 	vm.maybe = &holders;
 	vm.n_maybe = 1;
 	vm.seen = WIRE__VM__SEEN__ACTIVE;
+	snprintf(label, sizeof(label), "pair-%" PRIu32, number / APART_EVERY);
+	if (fixture->is_idle && number % APART_EVERY < 2)
+		vm.apart = label;
 	if (number >= fixture->vms)
 		vm.wanted = WIRE__VM__WANTED__STOPPED;
 	else if (!holder.node)
@@ -284,7 +300,7 @@ static struct core *load(const struct fixture *fixture)
 
 	core_load_promise(core, STORE_EPOCH);
 	core_load_applied(core, STORE_INDEX, STORE_EPOCH);
-	load_cluster(core);
+	load_cluster(fixture, core);
 	for (uint32_t id = 1; id <= fixture->nodes; id++)
 		load_node(fixture, core, id);
 	for (uint32_t number = 0; number < fixture->vms + STARTS; number++)
@@ -659,6 +675,8 @@ static void forge_load(struct fixture *fixture, uint32_t node)
 {
 	_cleanup_(wire_freep) Wire__Load *load = wire_new(&wire__load__descriptor);
 
+	load->cpus = CPUS;
+	load->free_mib = node_mib(fixture) / 3;
 	load->guests = mem_new_array(Wire__GuestLoad *, fixture->vms);
 	for (uint32_t number = node - 1; owner_of(fixture, number); number += fixture->nodes) {
 		Wire__GuestLoad *guest = wire_new(&wire__guest_load__descriptor);
@@ -693,6 +711,31 @@ static void measure_unplaced(struct fixture *fixture, const char *name, bool of_
 	print_series(name, &series);
 }
 
+static void idle_for(struct fixture *fixture, uint32_t seconds)
+{
+	for (uint32_t second = 0; second < seconds; second++) {
+		for (uint32_t node = second % IDLE_REPORT_S + 1; node <= fixture->nodes;
+		     node += IDLE_REPORT_S)
+			forge_load(fixture, node);
+		deliver(fixture);
+		tick(fixture, 1000);
+	}
+}
+
+/* The whole process counts, so that decoding the reports does. Making them up is cheap. */
+static void measure_idle(struct fixture *fixture)
+{
+	uint64_t ns;
+
+	idle_for(fixture, IDLE_WARM_S);
+	fixture->leader.longest_ns = 0;
+	ns = worked_ns();
+	idle_for(fixture, IDLE_S);
+	printf("    \"idle_percent\": %.2f, \"idle_longest_step_ms\": %.1f, \"idle_mib\": %.1f\n",
+	       (double)(worked_ns() - ns) / 1e7 / IDLE_S, (double)fixture->leader.longest_ns / 1e6,
+	       rss_mib());
+}
+
 static void measure_snapshot(struct fixture *fixture)
 {
 	struct core_standing standing;
@@ -717,25 +760,26 @@ static void measure_snapshot(struct fixture *fixture)
 	       (double)fixture->joiner.total_ns / 1e6, (double)fixture->joiner.longest_ns / 1e6);
 }
 
-static void measure(uint32_t nodes, uint32_t vms, uint32_t unplaced)
+static void measure(struct fixture fixture)
 {
-	struct fixture fixture = {
-		.nodes = nodes, .vms = vms, .unplaced = unplaced, .now_ms = 1000
-	};
 	double before_mib = rss_mib();
 	uint64_t ns = now_ns();
 
+	fixture.now_ms = 1000;
 	fixture.leader = (struct subject){ .core = load(&fixture), .node = 1 };
-	printf("  {\n    \"nodes\": %" PRIu32 ", \"vms\": %" PRIu32 ",\n", nodes, vms);
+	printf("  {\n    \"nodes\": %" PRIu32 ", \"vms\": %" PRIu32 ",\n", fixture.nodes,
+	       fixture.vms);
 	printf("    \"load_ms\": %.1f, \"memory_mib\": %.1f,\n", (double)(now_ns() - ns) / 1e6,
 	       rss_mib() - before_mib);
 	meet(&fixture);
 	agent_comes(&fixture);
 	tick(&fixture, 60000);
-	if (unplaced) {
+	if (fixture.is_idle) {
+		measure_idle(&fixture);
+	} else if (fixture.unplaced) {
 		measure_unplaced(&fixture, "load_report_us", true);
 		measure_unplaced(&fixture, "vm_report_us", false);
-		printf("    \"unplaced\": %" PRIu32 "\n", unplaced);
+		printf("    \"unplaced\": %" PRIu32 "\n", fixture.unplaced);
 	} else {
 		measure_commands(&fixture);
 		measure_starts(&fixture);
@@ -750,7 +794,7 @@ static void measure(uint32_t nodes, uint32_t vms, uint32_t unplaced)
 }
 
 /* In a process of its own, so that its memory can be measured. */
-static int measure_apart(uint32_t nodes, uint32_t vms, uint32_t unplaced)
+static int measure_apart(const struct fixture *fixture)
 {
 	int status = -1;
 	pid_t child;
@@ -758,7 +802,7 @@ static int measure_apart(uint32_t nodes, uint32_t vms, uint32_t unplaced)
 	fflush(stdout);
 	child = fork();
 	if (child == 0) {
-		measure(nodes, vms, unplaced);
+		measure(*fixture);
 		exit(EXIT_SUCCESS);
 	}
 	if (child < 0 || waitpid(child, &status, 0) != child)
@@ -768,13 +812,16 @@ static int measure_apart(uint32_t nodes, uint32_t vms, uint32_t unplaced)
 
 int main(void)
 {
-	static const struct {
-		uint32_t nodes, vms, unplaced;
-	} cases[] = { { 3, 20, 0 }, { 64, 8000, 0 }, { 64, 8000, 1000 } };
+	static const struct fixture cases[] = {
+		{ .nodes = 3, .vms = 20 },
+		{ .nodes = 64, .vms = 8000 },
+		{ .nodes = 64, .vms = 8000, .unplaced = 1000 },
+		{ .nodes = 64, .vms = 8000, .is_idle = true },
+	};
 
 	printf("[\n");
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		if (measure_apart(cases[i].nodes, cases[i].vms, cases[i].unplaced) < 0)
+		if (measure_apart(&cases[i]) < 0)
 			return EXIT_FAILURE;
 		printf(i + 1 < ARRAY_SIZE(cases) ? ",\n" : "\n]\n");
 	}
