@@ -21,6 +21,8 @@ COMMANDS = {name for name, kind in KINDS.items() if kind.__module__ in (
     kind.command for kind in (events.ConfirmDead, events.IncidentApprove, events.IncidentDeny)}
 # With so many pairs among the turns, more than a quarter of the steps overlap another one.
 PAIRS = 0.38
+# The share of turns that begin to prepare a migration by the balancer, which takes up to four turns.
+BALANCED = 0.08
 DELAYS_S = [0, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.6]
 # For so many steps some kinds are drawn more often than usual, so that features meet each other repeatedly.
 SEASON = 40
@@ -101,6 +103,25 @@ class Administrator:
         args = chance.random() < 0.9 and kind.draw(chance, self.look, cancel.number)
         return args and kind(cancel.number, **args)
 
+    def work_for_balancer(self, seed: int, number: int) -> Turn | None:
+        """The next turn of: stop its VM, remove it, add it again, and misplace it beside another step."""
+        chance, name = random.Random(f"{seed} {number} balancer"), life_steps.FOR_BALANCER
+        vm, cluster = self.look.vm(name), self.look.cluster
+        last = self.turns[-1].steps[0] if self.turns else None
+        goes_on = last and "prepares" in last.args and not last.answer.status
+        if cluster["level"] < 3 or cluster["halted"] or cluster["disarmed"] or not (goes_on or chance.random() < BALANCED):
+            return None
+        if not vm:
+            return Turn([life_steps.Add(number, new=name, has_agent=chance.random() < 0.6, volume="shared", image="qcow2",
+                                        on_crash="destroy", words=[], devices=["empty drive"], prepares=True)])
+        if goes_on and isinstance(last, life_steps.Add):
+            # Any step that may overlap an administrator's migration will do.
+            second = self.draw_step(chance, seed, number + 1, life_steps.Migrate(number, vm=name))
+            return second and Turn([events.Misplace(number, vm=name), second], chance.choice(DELAYS_S[:5]))
+        if goes_on or life_steps.Remove.suits(vm):
+            return Turn([life_steps.Remove(number, vm=name, words=["--with-disks"], prepares=True)])
+        return Turn([life_steps.Stop(number, vm=name, words=["--force"], prepares=True)])
+
     def draw(self, seed, number, overlaps):
         chance = random.Random(f"{seed} {number}")
         for key, record in self.look.records.items():
@@ -111,6 +132,8 @@ class Administrator:
             return Turn([advice])
         if len(self.look.vms) < 2 and chance.random() < 0.8:
             return Turn([life_steps.Add(number, **life_steps.Add.draw(chance, self.look, number))], 0, chance.random() < 0.7)
+        if overlaps and (turn := self.work_for_balancer(seed, number)):
+            return turn
         first = self.draw_step(chance, seed, number)
         if overlaps and first.ends and (work := self.work_to_cancel(chance, first)):
             return Turn([work, type(first)(number + 1, vm=work.vm, wait_s=2)], chance.choice(DELAYS_S[:4]))
@@ -132,7 +155,13 @@ class Administrator:
             # Told to end, it must take the lab down without waiting for a command.
             stack.push(lambda kind, *_: threads.shutdown(wait=kind not in (SystemExit, KeyboardInterrupt)))
             first = threads.submit(turn.steps[0].do, self.world, self.look, turn.with_plan)
-            if len(turn.steps) > 1:
+            if len(turn.steps) > 1 and isinstance(turn.steps[0], events.Misplace):
+                first.result()
+                time.sleep(turn.delay_s * self.world.near.pace)
+                self.counts["overlapping"]["met balancer"] += turn.steps[0].is_migrating(self.world)
+                self.world.note(f"# {turn.delay_s} s after the balancer has started to migrate it:")
+                turn.steps[1].do(self.world, self.look, False)
+            elif len(turn.steps) > 1:
                 with contextlib.suppress(TimeoutError):
                     first.exception(turn.delay_s * self.world.near.pace)
                 self.counts["overlapping"]["steps"] += 0 if first.done() else 2

@@ -11,7 +11,7 @@ from .guests import FIRST_BLOCK, Silent
 from .look import replicas_of
 from .model import BLOCKS_IN_MIB
 from .step import LIFE, Step, runs
-from .world import ISOS, MACHINES, NODES, WITH_LUN, bare
+from .world import ISOS, MACHINES, NODES, WITH_LUN, World, bare
 
 
 class InGuest(Step):
@@ -448,7 +448,8 @@ class NodeDies(Surroundings):
         changes = {fact for _, fact in other.may_change(before, after)} - {"points", "snapshots", "stalled", "description"}
         if not other.cluster and changes <= {"node", "places"}:
             self.keeps_promises(before, {key: vm for key, vm in before.near_vms().items()
-                                         if not changes or vm["name"] == other.vm and not vm["together"]})
+                                         if not changes or vm["name"] == other.vm and not vm["together"]
+                                         and vm["possible_owners"] == after.vms.get(key, vm)["possible_owners"]})
 
     def keeps_promises(self, before, vms):
         if not self.meanwhile:
@@ -526,7 +527,7 @@ class IncidentDeny(IncidentApprove):
 
 
 class Misplace(Step):
-    """The VM gets a rule against its node. The turn lasts until the balancer has dealt with that, or is held back."""
+    """The VM gets a rule against its node. The step ends when the balancer starts to migrate it, or will not."""
     command, weight, changes, is_alone = "a VM is misplaced", 10, {"no_balance", "possible_owners", "node"}, True
 
     @classmethod
@@ -538,11 +539,15 @@ class Misplace(Step):
         args = super().draw(chance, look, number)
         return args if args and look.cluster["level"] >= 3 and look.key(args["vm"]) in look.near_vms() else None
 
+    def is_migrating(self, world: World) -> bool:
+        return any(operation["vm_name"] == self.vm and operation["outcome"] == "running"
+                   for operation in world.near.ask(do="balance")["recent"])
+
     def do(self, world, before, with_plan):
         def is_dealt_with():
             balancer = world.near.ask(do="balance")
-            return balancer["waits"] or not balancer["moves"]
+            return balancer["waits"] or all(move["vm"] != self.vm for move in balancer["moves"])
 
-        others = [node for node in before.cluster["nodes"] if node != before.vm(self.vm)["node"]]
+        others = [node for node in before.cluster["nodes"] if node != (before.vm(self.vm) or {}).get("node")]
         if not world.ctl("vm", "set", self.vm, "balance=yes", f"owners={','.join(others)}").status:
             world.wait_for("the balancer has acted", is_dealt_with)

@@ -12,6 +12,8 @@ from .step import IMAGES, LIFE, MOST_VMS, Plain, Step, is_off, maybe, runs, volu
 from .world import FAR, ISOS, NODES, REFERENCE, bare
 
 NAMES = ["ash", "beech", "cedar", "elm", "fir"]
+# The balancer takes a VM only once in an hour. This one is replaced for it, so that the others keep their history.
+FOR_BALANCER = "yew"
 DISK_MIB = 4
 # The hardware that a copy of a VM has, too.
 COPIED = ["disks", "read_only", "memory", "vcpus", "cd", "limits", "vlans"]
@@ -36,7 +38,7 @@ def free_name(chance, look, beside=""):
 
 
 def has_room(look, most=MOST_VMS):
-    return sum(vm["site"] != "away" for vm in look.vms.values()) < most
+    return sum(vm["site"] != "away" and vm["name"] != FOR_BALANCER for vm in look.vms.values()) < most
 
 
 class Creating(Step):
