@@ -128,6 +128,7 @@ check_LIBRARIES += %D%/sim/libsim.a
 check_LIBRARIES += %D%/sim/libworld.a
 %C%_sim_libworld_a_SOURCES = \
 	%D%/sim/model/admin.c \
+	%D%/sim/model/admin_balance.c \
 	%D%/sim/model/admin_unmanaged.c \
 	%D%/sim/model/admin_node.c \
 	%D%/sim/model/admin_private.h \
@@ -140,6 +141,7 @@ check_LIBRARIES += %D%/sim/libworld.a
 	%D%/sim/model/host.c \
 	%D%/sim/model/host.h \
 	%D%/sim/model/host_agent.c \
+	%D%/sim/model/host_load.c \
 	%D%/sim/model/host_move.c \
 	%D%/sim/model/host_postcopy.c \
 	%D%/sim/model/host_power.c \
@@ -160,6 +162,7 @@ check_LIBRARIES += %D%/sim/libworld.a
 	%D%/sim/shrink.c \
 	%D%/sim/invariants.c \
 	%D%/sim/invariants.h \
+	%D%/sim/invariants_balance.c \
 	%D%/sim/invariants_two_node.c \
 	%D%/sim/invariants_requests.c \
 	%D%/sim/invariants_disks.c \

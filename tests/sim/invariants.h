@@ -28,7 +28,9 @@
  *	  then each guest runs once again, whatever ran twice meanwhile;
  *	- of two voters, one that opens an epoch without the other, or asks for its power in none,
  *	  has all that was committed, and is the one that the rule allows it (core/log/replica.h);
- *	  the other is in no open epoch then.
+ *	  the other is in no open epoch then;
+ *	- no optional migration begins in an incident, a drain, a pause or the quiet time, beyond
+ *	  the budget, or with a VM that is to stay; and each is a live pre-copy.
  */
 
 #include <stdbool.h>
@@ -87,6 +89,9 @@ void invariants_cut(struct invariants *invariants, const struct machine *executo
 /* An administrator was told that it is done. */
 void invariants_acknowledged(struct invariants *invariants, const struct machine *machine,
 			     uint64_t request, const Wire__Verdict *verdict);
+
+/* The optional migration that is in the command's way, as far as that node knows; 0: none. */
+uint64_t invariants_obstacle(const struct machine *machine, const Wire__Command *command);
 
 /* Has the node applied the entry of that request? */
 bool invariants_is_known(const struct invariants *invariants, uint32_t node, uint64_t request);

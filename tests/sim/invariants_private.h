@@ -12,6 +12,7 @@
  *	invariants_requests.c	the requests and reports of nodes
  *	invariants_records.c	VMs on record, and what is believed of them
  *	invariants_damage.c	nodes proven off, and by which device
+ *	invariants_balance.c	optional migrations
  */
 
 #include "tests/sim/invariants.h"
@@ -39,6 +40,22 @@ struct said_ready {
 	uint64_t boot_id, disk; /* of its daemon; the disk it had then */
 };
 
+/* Times in these two are the true ones at which a command was proposed; 0: never. */
+struct balance_truth {
+	const char *unrest; /* what holds the balancer back; NULL: nothing */
+	uint64_t calm_ms;   /* when that has ended, or a VM of an incident has restarted */
+	size_t restarts;    /* in the incidents on record */
+	uint64_t paused_ms, paused_s;
+};
+
+struct balanced_vm {
+	uint64_t id;
+	uint64_t optional_op, moved_ms; /* the balancer's last migration */
+	uint32_t left;                  /* the source of that */
+	uint64_t asked_op, held_ms;     /* an administrator's last migration */
+	uint32_t held_on;
+};
+
 struct guest_truth {
 	char uuid[40];
 	uint64_t disk;            /* stamp of what was written last */
@@ -48,6 +65,7 @@ struct guest_truth {
 	uint64_t held;            /* may have it, as is on record */
 	uint64_t begun, begun_us; /* Vm.begun_ms, and when it came to that */
 	uint64_t stray;           /* in any form, on node n, which is proven off and ran on */
+	struct balanced_vm balanced;
 };
 
 /* A wrong proof of one node's death. */
@@ -97,6 +115,7 @@ struct invariants {
 	uint64_t alone[WORLD_NODES + 1];
 	uint64_t to_be_alone[WORLD_NODES + 1]; /* promised, perhaps never opened */
 	struct lie lies[WORLD_NODES + 1];
+	struct balance_truth balance;
 	struct guest_truth *guests;
 	struct idmap by_uuid;
 	struct idmap due; /* by id: the records of VMs that are checked after this entry */
@@ -123,6 +142,9 @@ void invariants_check_due_guests(struct invariants *invariants);
 struct guest_truth *invariants_guest(struct invariants *invariants, const char *uuid);
 /* An entry was applied: no node starts a VM that another may have, and its reports are true. */
 void invariants_check_records(struct invariants *invariants, const Wire__Entry *entry,
+			      const Wire__Verdict *verdict);
+/* An entry was applied: the balancer keeps to its limits. */
+void invariants_check_balance(struct invariants *invariants, const Wire__Command *command,
 			      const Wire__Verdict *verdict);
 /* An entry was applied: every node that it declares dead is dead. */
 void invariants_check_proofs(struct invariants *invariants);

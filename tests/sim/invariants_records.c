@@ -127,6 +127,8 @@ void invariants_check_records(struct invariants *invariants, const Wire__Entry *
 	    verdict->code == WIRE__VERDICT__CODE__OK)
 		admin_adds_vm(invariants->world, command->vm_add->vm->uuid);
 	check_incidents(invariants);
+	if (command && invariants->world->config.balance)
+		invariants_check_balance(invariants, command, verdict);
 	for (size_t i = 0; i < idmap_count(&invariants->due); i++) {
 		const Wire__Vm *vm = idmap_at(&invariants->due, i, NULL);
 		struct guest_truth *guest = invariants_guest(invariants, vm->uuid);

@@ -37,6 +37,8 @@ enum due_kind {
 	DUE_RING,	/* corosync.conf is written, or reread */
 	DUE_PROBE,	/* it was looked how the machine is set up */
 	DUE_WATCHDOG,	/* it was not fed: the machine is reset */
+	DUE_LOAD,	/* the agent reports the load */
+	DUE_MEDDLE,	/* an administrator gets in the way of an optional migration */
 	DUE_KINDS
 };
 

@@ -22,7 +22,8 @@ void scenario_run(const struct scenario *scenario, struct buf *story, struct fau
 				       .backend = scenario->backend ? scenario->backend
 								    : &storage_backend_model,
 				       .self = scenario->self,
-				       .ring = scenario->ring };
+				       .ring = scenario->ring,
+				       .balance = scenario->balance };
 	struct fault_mix mix;
 	struct fault_source faults = { 0 };
 	struct world *world = world_new(&config);
@@ -64,6 +65,8 @@ void scenario_write(const struct scenario *scenario, struct buf *out)
 		buf_printf(out, "self\n");
 	if (scenario->ring)
 		buf_printf(out, "ring\n");
+	if (scenario->balance)
+		buf_printf(out, "balance\n");
 	for (size_t i = 0; i < scenario->faults.n; i++)
 		fault_write(&scenario->faults.faults[i], out);
 }
@@ -84,6 +87,10 @@ static int read_line(const char *line, struct scenario *scenario)
 	}
 	if (strcmp(line, "self\n") == 0) {
 		scenario->self = true;
+		return 0;
+	}
+	if (strcmp(line, "balance\n") == 0) {
+		scenario->balance = true;
 		return 0;
 	}
 	r = fault_read(line, &fault);

@@ -3,7 +3,7 @@
  * sim: whole clusters under faults, one seed after the other.
  *
  *	sim [--seeds N] [--first S] [--nodes K] [--events E] [--store S] [--twice] [--shrink RUNS]
- *	    [--self] [--ring] [--json] [--story]
+ *	    [--self] [--ring] [--balance] [--json] [--story]
  *	sim [--store S] [--twice] [--shrink RUNS] [--story] FILE...
  *
  * Without --nodes: clusters of 2, 3, 5, 7 and 16 nodes, so many seeds each. After so many events
@@ -12,7 +12,7 @@
  * (that is the default), or sqlite: the daemon's own, and faults of stores are drawn as well; or
  * both: each seed with the daemon's and then with the model, which must be the same run. --self:
  * nodes that are cut off end their guests, and half of the clusters have no power devices. --ring:
- * the cluster keeps corosync.conf. Exit
+ * the cluster keeps corosync.conf. --balance: nodes report load, and the balancer acts on it. Exit
  * status 1 if anything was wrong, with a line that shows it again; with --shrink also the few
  * faults that do it, found in so many runs, and their story. A FILE has such faults.
  */
@@ -42,6 +42,7 @@
 #define DIFFERS "the same seed gave two different runs"
 
 enum { SHOWN = 20 };			/* seeds that went wrong, of each size */
+enum { BALANCED_SEEDS = 4 };		/* fewer may leave the balancer no calm moment */
 
 enum store { STORE_MODEL, STORE_SQLITE, STORE_BOTH };
 
@@ -50,7 +51,7 @@ static const char *const stores[] = { "model", "sqlite", "both" };
 struct options {
 	enum store store;
 	uint64_t seeds, first, nodes, events, shrink;
-	bool json, story, twice, self, ring;
+	bool json, story, twice, self, ring, balance;
 };
 
 struct sum {
@@ -102,9 +103,10 @@ static void say_wrong(const struct options *options, const struct scenario *scen
 		return;
 	printf("seed %" PRIu64 ", %" PRIu32 " nodes: %s\n", scenario->seed, scenario->nodes, wrong);
 	printf("  sim --store %s --nodes %" PRIu32 " --first %" PRIu64
-	       " --seeds 1 --events %" PRIu64 "%s%s --story\n",
+	       " --seeds 1 --events %" PRIu64 "%s%s%s --story\n",
 	       stores[options->store], scenario->nodes, scenario->seed, scenario->events,
-	       scenario->self ? " --self" : "", scenario->ring ? " --ring" : "");
+	       scenario->self ? " --self" : "", scenario->ring ? " --ring" : "",
+	       scenario->balance ? " --balance" : "");
 	if (options->shrink)
 		show_why(options, scenario, wrong);
 	fflush(stdout);
@@ -143,7 +145,8 @@ static void run_seeds(const struct options *options, uint32_t nodes, struct sum 
 					     .events = options->events,
 					     .next = NEXT,
 					     .self = options->self,
-					     .ring = options->ring };
+					     .ring = options->ring,
+					     .balance = options->balance };
 		struct outcome outcome;
 		struct buf story = { 0 };
 
@@ -170,17 +173,20 @@ static void report(const struct options *options, const struct sum *sum, uint32_
 		 ",\"fences\":%" PRIu64 ",\"starts\":%" PRIu64 ",\"moves\":%" PRIu64
 		 ",\"saves\":%" PRIu64 ",\"alone\":%" PRIu64 ",\"ends\":%" PRIu64
 		 ",\"tries\":%" PRIu64 ",\"lies\":%" PRIu64 ",\"turns\":%" PRIu64
+		 ",\"balanced\":%" PRIu64 ",\"yielded\":%" PRIu64
 		 ",\"acknowledged\":%" PRIu64 ",\"elections\":%" PRIu64 ",\"bad\":%" PRIu64
 		 ",\"events_per_s\":%.0f}\n"
 	       : "sim: store=%s nodes=%" PRIu32 " seeds=%" PRIu64 " events=%" PRIu64
 		 " faults=%" PRIu64 " commits=%" PRIu64 " epochs=%" PRIu64 " views=%" PRIu64
 		 " crashes=%" PRIu64 " fences=%" PRIu64 " starts=%" PRIu64 " moves=%" PRIu64
 		 " saves=%" PRIu64 " alone=%" PRIu64 " ends=%" PRIu64
-		 " tries=%" PRIu64 " lies=%" PRIu64 " turns=%" PRIu64 " acknowledged=%" PRIu64
+		 " tries=%" PRIu64 " lies=%" PRIu64 " turns=%" PRIu64 " balanced=%" PRIu64
+		 " yielded=%" PRIu64 " acknowledged=%" PRIu64
 		 " elections=%" PRIu64 " bad=%" PRIu64 " events/s=%.0f\n",
 	       stores[options->store], nodes, options->seeds, c->events, c->faults, c->commits,
 	       c->epochs, c->views, c->crashes, c->fences, c->starts, c->moves, c->saves, c->alone,
-	       c->ends, c->tries, c->lies, c->turns, c->acks, c->elections, sum->bad,
+	       c->ends, c->tries, c->lies, c->turns, c->balanced, c->yielded, c->acks,
+	       c->elections, sum->bad,
 	       sum->seconds > 0 ? (double)c->events / sum->seconds : 0);
 }
 
@@ -218,6 +224,10 @@ static uint64_t run_all(const struct options *options, uint32_t nodes)
 
 	run_seeds(options, nodes, &sum);
 	sum.seconds = seconds_now() - sum.seconds;
+	if (options->balance && options->seeds >= BALANCED_SEEDS && !sum.counts.balanced) {
+		printf("%" PRIu32 " nodes: the balancer has migrated no VM amid faults\n", nodes);
+		sum.bad++;
+	}
 	report(options, &sum, nodes);
 	return sum.bad;
 }
@@ -225,8 +235,8 @@ static uint64_t run_all(const struct options *options, uint32_t nodes)
 static int usage(void)
 {
 	fputs("usage: sim [--seeds N] [--first S] [--nodes K] [--events E] "
-	      "[--store model|sqlite|both] [--self] [--ring] [--twice] [--shrink RUNS] [--json] "
-	      "[--story] [FILE...]\n", stderr);
+	      "[--store model|sqlite|both] [--self] [--ring] [--balance] [--twice] "
+	      "[--shrink RUNS] [--json] [--story] [FILE...]\n", stderr);
 	return 2;
 }
 
@@ -252,6 +262,7 @@ static int parse(int argc, char **argv, struct options *options)
 		{ "story", no_argument, NULL, 'v' },
 		{ "self", no_argument, NULL, 'l' },
 		{ "ring", no_argument, NULL, 'r' },
+		{ "balance", no_argument, NULL, 'b' },
 		{ "twice", no_argument, NULL, '2' },
 		{ "shrink", required_argument, NULL, 'k' },
 		{ 0 },
@@ -279,6 +290,8 @@ static int parse(int argc, char **argv, struct options *options)
 			options->self = true;
 		else if (c == 'r')
 			options->ring = true;
+		else if (c == 'b')
+			options->balance = true;
 		else if (c == '2')
 			options->twice = true;
 		else
@@ -301,7 +314,8 @@ int main(int argc, char **argv)
 		return bad > 0;
 	if (options.nodes)
 		return run_all(&options, (uint32_t)options.nodes) > 0;
-	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++)
+	/* The load reports of the largest would use up its events before any VM runs. */
+	for (size_t i = 0; i < ARRAY_SIZE(sizes) - options.balance; i++)
 		bad += run_all(&options, sizes[i]);
 	return bad > 0;
 }

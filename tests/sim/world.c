@@ -479,6 +479,12 @@ static void happen(struct world *world, const struct due *due)
 	case DUE_WATCHDOG:
 		beat_watchdog_due(machine, due->life);
 		break;
+	case DUE_LOAD:
+		host_load_due(machine->host, due->number);
+		break;
+	case DUE_MEDDLE:
+		admin_meddle_due(world, due->number);
+		break;
 	case DUE_KINDS:
 		break;
 	}

@@ -58,8 +58,9 @@ static void genesis(struct world *world, uint64_t knowing, bool known)
 	if (world->config.vms) {
 		halt.over = true;
 		cluster.halt = &halt;
-		cluster.feature_level = version_this.level;
 	}
+	if (world->config.vms || world->config.balance)
+		cluster.feature_level = version_this.level;
 	if (world->config.ring)
 		cluster.ring = &ring;
 	body.cluster = &cluster;

@@ -15,6 +15,7 @@ enum {
 	GATHER_S = 120,		/* until all are ready again, and alike */
 	RESTORE_S = 3600,	/* until every guest is where it is to be */
 	REST_S = 300,		/* then nothing more may happen for so long */
+	BALANCE_S = 9000,	/* longer than a VM keeps away from a node that it has left */
 };
 
 static void mend(struct world *world)
@@ -250,6 +251,15 @@ static void check_rest(struct world *world, uint64_t allowed)
 			   world->counts.commits - commits, REST_S);
 }
 
+/* Faults are over within the hour that a VM rests. Long windows make further hours cheap. */
+static bool balance_for_hours(struct world *world)
+{
+	admin_insist(world, "balance.window_s", "600");
+	world_until(world, world->now_us + BALANCE_S * UINT64_C(1000000));
+	admin_insist(world, "balance.mode", "recommend");
+	return reached(world, admin_restore, RESTORE_S);
+}
+
 void world_heal(struct world *world)
 {
 	if (world->wrong[0] || world->hopeless)
@@ -266,7 +276,8 @@ void world_heal(struct world *world)
 		return;
 	}
 	admin_give_up(world);
-	if (!reached(world, admin_restore, RESTORE_S)) {
+	if (!reached(world, admin_restore, RESTORE_S) ||
+	    (world->config.balance && !world->hopeless && !balance_for_hours(world))) {
 		say_what_is_missing(world);
 		return;
 	}

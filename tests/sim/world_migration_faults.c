@@ -18,6 +18,15 @@ void world_strike(struct world *world, const Wire__Vm *vm, uint64_t draw)
 	admin_send_away(world, vm, draw & 1);
 }
 
+void world_vm_is_balanced(struct world *world, const Wire__Vm *vm)
+{
+	world->counts.balanced += !world->healed;
+	if (world_permille(world, 250))
+		world->strike = (struct strike){ vm->id, rng_next(&world->rng) << 1 };
+	if (world_permille(world, 500))
+		world_due(world, DUE_MEDDLE, 0, world_some(world, 0, 1 << LATE_BITS), 0, vm->id);
+}
+
 void world_vm_passes(struct world *world, const Wire__Vm *vm)
 {
 	static const Wire__Vm__Phase live[] = { PHASE(COPYING), PHASE(GO), PHASE(RESUMING) };

@@ -202,6 +202,8 @@ void world_split(struct world *world, uint64_t a, uint64_t b);
 void world_strike(struct world *world, const Wire__Vm *vm, uint64_t draw);
 /* It is in another phase, as is committed now. */
 void world_vm_passes(struct world *world, const Wire__Vm *vm);
+/* Its optional migration has just begun. */
+void world_vm_is_balanced(struct world *world, const Wire__Vm *vm);
 void world_strike_due(struct machine *machine, uint64_t id, uint64_t draw);
 
 /* ---------------------------------------------------------------- machine.c */
@@ -315,6 +317,10 @@ void admin_lend(struct world *world, uint32_t node, const Wire__Vm *vm, uint64_t
 void admin_loan_due(struct world *world, uint64_t number);
 /* Raises the feature level, or asks for what only a higher one knows. */
 void admin_upgrade(struct world *world, uint32_t node, uint64_t draw);
+/* Asks for something that conflicts with the optional migration of the VM with that id. */
+void admin_meddle_due(struct world *world, uint64_t id);
+/* Asks for that setting until it is done. */
+void admin_insist(struct world *world, const char *name, const char *value);
 /* A daemon is gone, and with it what it was to answer. */
 void admin_daemon_gone(struct world *world, uint32_t node);
 /* Asks for what a cluster needs to begin with: devices, a volume, guests. */

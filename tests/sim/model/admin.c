@@ -18,6 +18,7 @@
 enum {
 	PATIENCE_US = 40000000,		/* the daemon gives up before that */
 	AGAIN_US = 2000000,
+	GIVE_WAY_US = 9000000,		/* a daemon waits longer for an optional migration */
 	TRIES = 3,			/* of what need not be */
 };
 
@@ -30,6 +31,7 @@ struct request {
 	bool told, seen;		/* it is done, as was said; and was asked again */
 	uint64_t turn;			/* of what is due the last counts */
 	unsigned tries;
+	uint64_t sent_us, obstacle;	/* of the last try: see invariants_obstacle() */
 };
 
 struct admin *admin_new(struct world *world)
@@ -38,6 +40,8 @@ struct admin *admin_new(struct world *world)
 
 	admin->world = world;
 	admin->vms = world->config.vms ? 0 : 1 + rng_below(&world->rng, 8);
+	/* The balancer takes each VM only once in an hour. */
+	admin->vms += world->config.balance ? 8 : 0;
 	return admin;
 }
 
@@ -100,6 +104,8 @@ static void send(struct admin *admin, struct request *request, uint32_t node)
 		idmap_remove(&admin->tags, request->tag);
 	input.number = request->tag = world_new_id(world);
 	idmap_put(&admin->tags, request->tag, request);
+	request->sent_us = world->now_us;
+	request->obstacle = invariants_obstacle(&world->machines[request->node], request->command);
 	input.body = wire_dup(&request->command->base);
 	world_input(&world->machines[request->node], &input);
 }
@@ -119,12 +125,23 @@ void admin_command(struct world *world, uint32_t node, Wire__Command *command, b
 	send(world->admin, request, node);
 }
 
+static void check_answered(struct world *world, const struct request *request)
+{
+	const struct machine *machine = &world->machines[request->node];
+
+	if (request->tag && request->obstacle && machine->frozen_us < request->sent_us &&
+	    machine->suspended_us < request->sent_us)
+		world_fail(world, "n%u never answers a request that met an optional migration",
+			   request->node);
+}
+
 void admin_due(struct world *world, uint64_t number, uint64_t turn)
 {
 	struct request *request = idmap_get(&world->admin->requests, number);
 
 	if (!request || request->turn != turn)
 		return;
+	check_answered(world, request);
 	/* One that is done was only asked again to see. */
 	if ((request->told && request->seen) || (!request->must && ++request->tries == TRIES))
 		forget(world->admin, request);
@@ -172,6 +189,11 @@ static void refused(struct world *world, uint32_t node, struct request *request,
 	if (request->told && !world->machines[node].turned &&
 	    invariants_is_known(world->invariants, node, request->number))
 		world_fail(world, "n%u refuses a request that is done, as it knows", node);
+	if (request->obstacle && !request->tries && !request->must &&
+	    world->now_us < request->sent_us + GIVE_WAY_US &&
+	    request->obstacle == invariants_obstacle(&world->machines[node], command))
+		world_fail(world, "n%u refuses a request before an optional migration gives way",
+			   node);
 	if (!must) {
 		forget(world->admin, request);
 		return;
@@ -355,12 +377,10 @@ void admin_send_away(struct world *world, const Wire__Vm *vm, bool quick)
 	admin_command(world, 0, admin_move(vm->name, 0, quick), false);
 }
 
-static Wire__Command *cancel(uint32_t vm)
+static Wire__Command *cancel(const char *name)
 {
 	Wire__VmCancel *body = wire_new(&wire__vm_cancel__descriptor);
-	char name[16];
 
-	name_vm(name, vm);
 	wire_set(&body->name, name);
 	return COMMAND(VM_CANCEL, body);
 }
@@ -655,7 +675,7 @@ static Wire__Command *some_command(struct world *world, struct rng *rng)
 	if (what < 65)
 		return some_wish(rng, name);
 	if (what < 70)
-		return cancel(vm);
+		return cancel(name);
 	if (what < 78)
 		return some_vm_setting(world, rng, name);
 	if (what < 82)
@@ -675,11 +695,32 @@ static Wire__Command *some_command(struct world *world, struct rng *rng)
 	return some_word(world, rng);
 }
 
+Wire__Command *admin_some_claim(struct rng *rng, const Wire__Vm *vm)
+{
+	switch (rng_below(rng, 8)) {
+	case 0:
+		return cancel(vm->name);
+	case 1:
+		return change(vm->name, 60 + rng_below(rng, 8));
+	case 2:
+		return admin_move(vm->name, 0, rng_below(rng, 2));
+	case 3:
+		return some_placement(rng, vm->owner);
+	case 4:
+		return some_placement(rng, vm->to);
+	default:
+		return some_wish(rng, vm->name);
+	}
+}
+
 void admin_ask(struct world *world, uint32_t node, uint64_t draw)
 {
 	struct rng rng = { draw };
 
-	admin_command(world, node, some_command(world, &rng), false);
+	if (world->config.balance && rng_below(&rng, 2))
+		admin_command(world, node, admin_some_balancing(world, &rng), false);
+	else
+		admin_command(world, node, some_command(world, &rng), false);
 }
 
 /* ---------------------------------------------------------------- before and after */
@@ -691,6 +732,8 @@ void admin_furnish(struct world *world)
 		admin_command(world, 0, admin_add_fence(node), true);
 	if (world->config.self)
 		admin_command(world, 0, admin_set("fence.self", "yes"), true);
+	if (world->config.balance)
+		admin_furnish_balancer(world);
 	/* Then both vote. */
 	for (uint32_t node = 1; world->founders == 2 && node <= 2; node++)
 		admin_command(world, 3 - node, admin_fence(node, true), true);
@@ -740,6 +783,11 @@ void admin_give_up(struct world *world)
 		if (!request->must)
 			forget(world->admin, request);
 	}
+}
+
+void admin_insist(struct world *world, const char *name, const char *value)
+{
+	admin_command(world, 0, admin_set(name, value), true);
 }
 
 void admin_touch(struct world *world)

@@ -9,6 +9,7 @@
  *	admin_node.c		nodes that are added, removed, replaced
  *	admin_version.c		the feature level, and what only a higher one knows
  *	admin_unmanaged.c	guests that are run by hand for a while
+ *	admin_balance.c		work and obstacles for the balancer
  */
 
 #include "tests/sim/world_private.h"
@@ -43,6 +44,11 @@ Wire__Command *admin_set_vm(const char *name, const char *key, const char *value
 Wire__Command *admin_set(const char *name, const char *value);
 /* To node 0: wherever there is room. */
 Wire__Command *admin_move(const char *vm, uint32_t to, bool quick);
+
+/* A command that needs a migrating VM, or one of its two nodes. */
+Wire__Command *admin_some_claim(struct rng *rng, const Wire__Vm *vm);
+Wire__Command *admin_some_balancing(struct world *world, struct rng *rng);
+void admin_furnish_balancer(struct world *world);
 
 /* Abandons all loans. */
 void admin_end_loans(struct admin *admin);

@@ -46,6 +46,7 @@ void host_ask(struct host *host, const struct ask *ask);
 void host_job_due(struct host *host, uint64_t number);
 void host_look_due(struct host *host, uint64_t number);
 void host_guest_due(struct host *host, uint64_t number);
+void host_load_due(struct host *host, uint64_t turn);
 void host_libvirt_due(struct host *host);
 void host_overdue_due(struct host *host, uint64_t number);
 

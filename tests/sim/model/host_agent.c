@@ -15,7 +15,7 @@
 
 /* ---------------------------------------------------------------- what the agent says */
 
-static void host_tell(struct host *host, Wire__AgentNews *news)
+void host_tell(struct host *host, Wire__AgentNews *news)
 {
 	struct input input = { .kind = EVENT_AGENT_NEWS };
 
@@ -319,6 +319,9 @@ static void do_watch(struct host *host, struct job *job)
 		job_done(host, job, CODE(FAILED), "libvirt does not answer");
 		return;
 	}
+	if (host->world->config.balance &&
+	    (host->load_ms != watch->load_ms || host->load_life != host->machine->agent_life))
+		host_report_load_every(host, watch->load_ms);
 	/* A report may end the daemon, and its requests with it. */
 	idmap_remove(&host->jobs, job->number);
 	for (size_t i = 0; i < watch->n_domains; i++)

@@ -108,6 +108,12 @@ static void move_begins(struct host *host, struct job *job)
 	job->life = guest->life;
 	guest->job = job->number;
 	host_look_soon(host, guest);
+	/* An optional migration that is about to end would never give way. */
+	job->is_long = host->world->config.balance && world_permille(host->world, 500);
+	if (job->is_long) {
+		job_next(host, job, 2000000, 15000000);
+		return;
+	}
 	/* Be that true or not. */
 	host_tell_ending(host, job->request->domain);
 	job_next(host, job, 20000 * host->world->job_ms, 200000 * host->world->job_ms);
@@ -205,6 +211,8 @@ void job_cancel(struct host *host, struct job *job)
 
 	if (other)
 		other->cancelled = true;
+	if (other && other->is_long && other->step == 1)
+		job_again(host, other, 100000);
 	job_done(host, job, CODE(OK), "");
 }
 

@@ -10,6 +10,7 @@
  *	host_power.c	guests that are started, stopped, paused, resumed
  *	host_move.c	guests that are moved, live or by way of a file
  *	host_postcopy.c	and by post-copy
+ *	host_load.c	the load that the agent reports
  */
 
 #include "tests/sim/model/host.h"
@@ -51,6 +52,7 @@ struct job {
 	uint64_t life;			/* of the guest's process */
 	bool cancelled;
 	bool paused;			/* by it, before it saved */
+	bool is_long;			/* a copy that a cancel cuts short */
 };
 
 struct host {
@@ -68,6 +70,8 @@ struct host {
 	uint64_t barrier;		/* a start by hand waits for it; 0: none */
 	char starting[40];		/* which guest that is */
 	uint64_t stuck_us;		/* nor does the agent */
+	uint32_t load_ms;		/* between two reports of load */
+	uint64_t load_life, load_turn;	/* the agent that reports; the report that is due */
 };
 
 /* ---------------------------------------------------------------- host.c */
@@ -95,6 +99,7 @@ static inline uint64_t host_slot_of(const struct host *host, const struct guest 
 
 /* ---------------------------------------------------------------- host_agent.c */
 
+void host_tell(struct host *host, Wire__AgentNews *news);
 void job_free(void *job);
 void job_again(struct host *host, const struct job *job, uint64_t in_us);
 void job_next(struct host *host, struct job *job, uint64_t low_us, uint64_t high_us);
@@ -114,6 +119,10 @@ enum hook_word { HOOK_NO, HOOK_YES, HOOK_BEHIND_BARRIER };
 enum hook_word host_hook_asks(struct host *host, const char *uuid, enum core_right right);
 /* For a job, which is not put off: behind the barrier all is known that is committed by now. */
 bool host_hook_allows(struct host *host, const char *uuid, enum core_right right);
+
+/* ---------------------------------------------------------------- host_load.c */
+
+void host_report_load_every(struct host *host, uint32_t ms);
 
 /* ---------------------------------------------------------------- one step of a job */
 
