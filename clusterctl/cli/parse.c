@@ -633,6 +633,24 @@ static const struct cli_command *only_command(struct parser *p)
 	return cli_find(p->cli, (const char *[]){ call->words[0], list[0] }, 2, &used);
 }
 
+/* "balance off": behind a command without arguments, a word may be meant as a subcommand. */
+static bool suggest_subcommand(struct parser *p, const char *typed)
+{
+	const struct cli_command *command = p->call->command, *near;
+	const char *here, *note = NULL;
+
+	if (p->help || cli_arg(command, 0))
+		return false;
+	if (!synonym_phrase(&command->words, 1, typed, &here, &note)) {
+		if (!synonym_commands(p->cli, &command->words, 1, typed, &near, 1))
+			return false;
+		here = near->words;
+	}
+	parser_complain(p, "unexpected argument '%s'; did you mean '%s'?\n%s%s", typed, here,
+			note ? note : "", note ? "\n" : "");
+	return true;
+}
+
 static int take_word(struct parser *p, const char *word)
 {
 	struct cli_call *call = p->call;
@@ -646,6 +664,8 @@ static int take_word(struct parser *p, const char *word)
 		call->command = cli_longer(p->cli, call->command, word);
 		return 0;
 	}
+	if (call->command && call->words_n == 0 && suggest_subcommand(p, word))
+		return -EINVAL;
 	call->words[call->words_n++] = word;
 	if (call->command)
 		return 0;

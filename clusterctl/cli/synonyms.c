@@ -259,6 +259,23 @@ static const struct phrase {
 	  "It shows what is wrong, and uses the exit codes of a monitoring plugin." },
 	{ "evc", "cpu list", false, "By default a VM gets a CPU that all nodes support." },
 
+	/* ---- the balancer ---- */
+	{ "balance on", "settings set balance.mode automatic", false,
+	  "To end a pause: balance resume" },
+	{ "balance enable", "settings set balance.mode automatic" },
+	{ "balance auto", "settings set balance.mode automatic" },
+	{ "balance automatic", "settings set balance.mode automatic" },
+	{ "balance recommend", "settings set balance.mode recommend" },
+	{ "balance off", "settings set balance.mode off", false,
+	  "To stop balancing only for a while: balance pause --for 4h" },
+	{ "balance disable", "settings set balance.mode off" },
+	{ "balance stop", "balance pause", false,
+	  "To stop balancing permanently: settings set balance.mode off" },
+	{ "balance start", "balance --now", false,
+	  "That evens out the nodes once. To end a pause: balance resume" },
+	{ "balance now", "balance --now" },
+	{ "balance show", "balance status" },
+
 	/* ---- volumes ---- */
 	{ "volume mount", "volume online", true },
 	{ "volume umount", "volume offline", true },
