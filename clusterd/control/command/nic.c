@@ -222,6 +222,8 @@ static int take_card(const struct hardware_change *changing, const char **ret_ma
 	const Wire__Vm *vm = changing->vm;
 	const char *mac = command_text(changing->builder, "mac");
 
+	if (!command_given(changing->builder, "mac") && !vm->essence->n_nics)
+		return REFUSE(changing->builder, "invalid", MSG_VM_NIC_NONE, vm->name, vm->name);
 	if (!command_given(changing->builder, "mac") && vm->essence->n_nics != 1)
 		return REFUSE(changing->builder, "invalid", MSG_VM_NIC_WHICH, vm->name,
 			      vm->essence->n_nics, vm->name);

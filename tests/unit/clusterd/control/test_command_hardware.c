@@ -3,7 +3,9 @@
 #include "clusterd/control/command/command.h"
 #include "clusterd/core/state/feature.h"
 #include "domain/definition.h"
+#include "messages/tuning.h"
 #include "tests/unit/control_fixture.h"
+#include "tests/unit/said.h"
 #include "tests/unit/unit.h"
 
 #include "base/digest.h"
@@ -338,7 +340,24 @@ static void test_card_settings(void)
 	end(&scene);
 }
 
+static void test_no_card(void)
+{
+	struct scene scene = begin(WIRE__VM__PHASE__OFF);
+	Wire__Vm vm = *state_vm_named(core_state(scene.core), "web1");
+
+	raise_level(&scene);
+	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-remove','name':'web1',"
+					     "'mac':'52:54:00:aa:00:01'}"));
+	vm.xml = scene.change->xml;
+	vm.essence = scene.change->essence;
+	control_fixture_load(scene.core, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
+	CU_ASSERT_STRING_EQUAL(ask(&scene, "{'do':'vm-nic-set','name':'web1','link':'up'}"),
+			       "invalid");
+	CU_ASSERT(said_is(scene.refusal.text, MSG_VM_NIC_NONE, NULL));
+	end(&scene);
+}
+
 UNIT_MAIN("clusterd/control/command_hardware", { "less and more", test_less_and_more },
 	  { "vcpus", test_vcpus }, { "off", test_off }, { "devices", test_devices },
-	  { "behind", test_behind }, { "level", test_level },
+	  { "behind", test_behind }, { "level", test_level }, { "no card", test_no_card },
 	  { "card settings", test_card_settings }, { "refused", test_refused })
