@@ -143,17 +143,46 @@ void pressure_describe_move(const struct pressure *pressure, const struct sign *
 		describe_wait(pressure, sign, move, ret);
 }
 
+/* Not every VM that waits keeps its sign, so there may be more. */
+static unsigned count_fellow_sufferers(const struct pressure *pressure, const struct sign *sign)
+{
+	unsigned n = 0;
+
+	for (size_t i = 0; i < pressure->signs_n; i++) {
+		const struct sign *other = &pressure->signs[i];
+
+		n += other != sign && other->need.vm != OFFLOAD_NO_VM &&
+		     other->need.node == sign->need.node && other->figure == sign->figure;
+	}
+	return n;
+}
+
+static void say_shared_symptom(const struct pressure *pressure, const struct sign *sign,
+			       char *text, size_t size)
+{
+	unsigned others = sign->is_futile && sign->need.vm != OFFLOAD_NO_VM
+				  ? count_fellow_sufferers(pressure, sign)
+				  : 0;
+	char own[280];
+
+	say_symptom(pressure, sign, own, sizeof(own));
+	if (others)
+		snprintf(text, size, MSG_LOAD_ALSO_OTHERS, own, others);
+	else
+		snprintf(text, size, "%s", own);
+}
+
 void pressure_describe_finding(const struct pressure *pressure, const struct sign *sign,
 			       enum offload_outcome outcome, struct balance_finding *ret)
 {
 	const struct node_load *load = pressure->nodes[sign->need.node - 1];
-	char symptom[280], *text = ret->text;
+	char symptom[340], *text = ret->text;
 	size_t size = sizeof(ret->text);
 
 	*ret = (struct balance_finding){ .vm = sign_vm_id(pressure, sign),
 					 .node = sign->need.node,
 					 .is_about_storage = sign->figure == LOAD_IO_WAIT };
-	say_symptom(pressure, sign, symptom, sizeof(symptom));
+	say_shared_symptom(pressure, sign, symptom, sizeof(symptom));
 	if (sign->figure == LOAD_IO_WAIT)
 		snprintf(text, size, MSG_LOAD_SLOW_STORAGE, symptom);
 	else if (sign->is_futile && sign->figure == LOAD_CPU_WAIT)

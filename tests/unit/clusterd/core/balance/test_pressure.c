@@ -317,6 +317,10 @@ static void test_own_fault(void)
 	CU_ASSERT_EQUAL(minutes(20), NEVER);
 	STAYS(MSG_LOAD_OWN_CPU, "symptom", MSG_LOAD_VM_CPU, "vm=vm0", "percent=60");
 	begin(100, 100);
+	fleet->vms[0].wait = fleet->vms[1].wait = 200;
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	STAYS(MSG_LOAD_OWN_CPU, "symptom", MSG_LOAD_ALSO_OTHERS, "count=1");
+	begin(100, 100);
 	fleet->vms[0].memory_wait = fleet->nodes[1].memory_wait = 300;
 	CU_ASSERT_EQUAL(minutes(20), NEVER);
 	STAYS(MSG_LOAD_OWN_MEMORY);
