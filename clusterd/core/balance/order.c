@@ -349,20 +349,68 @@ static bool node_finding(struct order *order, const struct movable *movable, uin
 	       say_no_share(order, node, ret);
 }
 
+static bool violates_rule(const struct assignment *assignment, uint32_t at, uint32_t rule)
+{
+	uint64_t on = assignment->on[at];
+
+	if (!assignment->of->rules[rule].apart)
+		return assignment->rule[rule].on != on;
+	return !(assignment_keeping(assignment, rule, at, assignment->nodes | on) & on);
+}
+
+/* "apart=dc, owners=n1,n2". A long list is cut, so that the finding has room for its reason. */
+static void list_violated(const struct order *order, uint32_t at, char *ret, size_t size)
+{
+	const struct assignment *assignment = order->projected.assignment;
+	_cleanup_(buf_free) struct buf all = { 0 };
+	const Wire__Vm *vm = vm_at(order, at);
+
+	for (uint32_t t = assignment->ties_of[at]; t < assignment->ties_of[at + 1]; t++) {
+		uint32_t rule = assignment->ties[t];
+		const struct affinity_rule *name = &order->projected.layout.rules.names[rule];
+
+		if (violates_rule(assignment, at, rule))
+			buf_printf(&all, ", %s=%s", affinity_keys[name->key], name->word);
+	}
+	for (size_t i = 0; i < vm->n_possible_owners && is_on_forbidden_node(order, at); i++)
+		buf_printf(&all, ",%s%s", i ? "" : " owners=",
+			   node_name(order->view->state, vm->possible_owners[i]));
+	if ((size_t)snprintf(ret, size, "%s", all.len ? buf_str(&all) + 2 : "") >= size)
+		memcpy(ret + size - sizeof("..."), "...", sizeof("..."));
+}
+
+/* A node that the VM prefers to its own, if possible one that may run it; 0: there is none. */
+static uint32_t better_liked_node(const Wire__Vm *vm)
+{
+	size_t i;
+
+	for (i = 0; i < vm->n_preferred_owners && vm->preferred_owners[i] != vm->owner; i++)
+		if (vm_allows_node(vm, vm->preferred_owners[i]))
+			return vm->preferred_owners[i];
+	return i ? vm->preferred_owners[0] : 0;
+}
+
 static bool vm_finding(struct order *order, uint32_t at, struct balance_finding *ret)
 {
-	const struct balance_view *view = order->view;
+	const struct state *state = order->view->state;
 	const Wire__Vm *vm = vm_at(order, at);
-	char room[ARBITER_WHY_SIZE];
-	const char *why;
+	uint32_t preferred = better_liked_node(vm);
+	char room[ARBITER_WHY_SIZE], rules[100];
+	const char *why = room;
 
 	if (vm->phase != WIRE__VM__PHASE__RUN ||
+	    order->projected.assignment->on[at] != plan_bit(vm->owner) ||
 	    !figure_of(order, WIRE__RELIEF__MEASURE__BROKEN, at, 0))
 		return false;
-	why = arbiter_vm_stays(view->state, view->clock_ms, vm, room);
+	list_violated(order, at, rules, sizeof(rules));
+	if (!*rules && preferred && !vm->no_ha && !vm_allows_node(vm, preferred))
+		snprintf(room, sizeof(room), MSG_ARBITER_FOR_OWNERS, node_name(state, preferred));
+	else
+		why = arbiter_vm_stays(state, order->view->clock_ms, vm, room);
 	*ret = (struct balance_finding){ .vm = vm->id, .node = vm->owner };
 	record_linef(ret->text, sizeof(ret->text), MSG_ARBITER_MISPLACED, vm->name,
-		     node_name(view->state, vm->owner), why ? why : "");
+		     node_name(state, vm->owner), rules,
+		     preferred ? node_name(state, preferred) : "", why ? why : "");
 	return true;
 }
 

@@ -165,6 +165,28 @@ static void test_rules(void)
 	world_free(world);
 }
 
+#define FINDS(i, ...) CU_ASSERT(said_has(decision_of(world)->findings[i].text, SAID(__VA_ARGS__)))
+
+static void test_misplaced(void)
+{
+	struct world *world = world_with(4);
+
+	ask(world, "balance_pause", json_pack("{s:i}", "for_s", 3600));
+	set_vm(world, "a", "apart", "dc,kept");
+	set_vm(world, "b", "apart", "kept");
+	set_vm(world, "d", "apart", "dc");
+	set_vm(world, "a", "owners", "n2,n3");
+	set_vm(world, "b", "owners", "n2");
+	set_vm(world, "b", "prefer", "n1");
+	set_vm(world, "c", "prefer", "n2,n3");
+	set_vm(world, "c", "near", "app");
+	set_vm(world, "d", "near", "app");
+	FINDS(0, MSG_ARBITER_MISPLACED, "vm=a", "rules=apart=dc, owners=n2,n3", "preferred=");
+	FINDS(1, MSG_ARBITER_MISPLACED, "rules=", "preferred=n1", "why", MSG_ARBITER_FOR_OWNERS);
+	FINDS(2, MSG_ARBITER_MISPLACED, "vm=c", "rules=near=app", "preferred=n2");
+	world_free(world);
+}
+
 static void test_relief_of_load(void)
 {
 	struct world *world = world_with(0);
@@ -526,6 +548,7 @@ static void test_older_level(void)
 }
 
 UNIT_MAIN("clusterd/core/balance/arbiter", { "rules", test_rules },
+	  { "misplaced", test_misplaced },
 	  { "relief of load", test_relief_of_load }, { "pause", test_pause },
 	  { "quiet", test_quiet }, { "hold", test_hold }, { "only pre-copy", test_only_precopy },
 	  { "gives way", test_gives_way }, { "a drain goes first", test_drain_goes_first },
