@@ -15,6 +15,7 @@
 #include "clusterd/control/command/command.h"
 #include "clusterd/control/command/disk_name.h"
 #include "clusterd/control/view/backup.h"
+#include "clusterd/control/vm_faults.h"
 #include "clusterd/control/words.h"
 #include "clusterd/log.h"
 #include "clusterd/store/backup.h"
@@ -487,7 +488,7 @@ static void on_disks_known(void *context, const struct disk_users_answer *answer
 static void begin_change(struct client *client, const json_t *request)
 {
 	struct control *operator= client->operator;
-	_cleanup_(freep) char *warning = NULL;
+	_cleanup_(freep) char *warning = NULL, *fault = NULL;
 	struct api_error refusal;
 
 	if (!control_client_may(client, access_name_change(request), access_change_role(request)))
@@ -499,6 +500,9 @@ static void begin_change(struct client *client, const json_t *request)
 	warning = view_backup_warning_of(core_state(operator->core), client->command);
 	if (warning)
 		client_warn(client, "%s", warning);
+	fault = vm_faults_warning_of(core_state(operator->core), client->command);
+	if (fault)
+		client_warn(client, "%s", fault);
 	client->plan = json_is_true(json_object_get(request, "plan"));
 	control_client_set_state(client, WAITING);
 	control_client_listen(client);

@@ -613,7 +613,7 @@ static const struct verb verbs[] = {
 	{ "fenced", KEY_NODE, 0, page_fenced },
 	{ "watch", 0, KEY_FOLLOW },
 	{ "problems", 0, 0, read_problems },
-	{ "balance", 0, 0, read_balance },
+	{ "balance", 0, KEY_NAME | KEY_NODE_NAME, read_balance },
 	{ "history", 0, KEY_NAME | KEY_NODE_NAME | KEY_RANGE, read_history },
 	{ "usage", 0, 0, read_usage },
 	{ "tally", 0, 0, read_tally },

@@ -14,6 +14,7 @@
 #include "clusterd/core/vm/pins.h"
 #include "domain/boot_medium.h"
 #include "domain/pinned_cpus.h"
+#include "messages/arbiter.h"
 #include "messages/judge.h"
 #include "messages/tuning.h"
 
@@ -148,8 +149,63 @@ static bool next_loss(struct needed_notes *notes, enum gravity least, char *ret,
 	return false;
 }
 
+static uint64_t nodes_numbered(const uint32_t *ids, size_t n)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < n; i++)
+		nodes |= plan_bit(ids[i]);
+	return nodes;
+}
+
+static uint64_t nodes_named(const struct state *state, const char *names)
+{
+	_cleanup_(freep) char *copy = mem_strdup(names);
+	uint64_t nodes = 0;
+
+	for (char *rest = copy; rest;) {
+		const Wire__Node *node = state_node_named(state, strsep(&rest, ","));
+
+		nodes |= node ? plan_bit((uint32_t)node->id) : 0;
+	}
+	return nodes;
+}
+
+/* set: changes that the VM is about to get; or NULL. */
+static char *preference_warning(const struct state *state, const Wire__Vm *vm,
+				const Wire__VmSet *set)
+{
+	uint64_t owners = nodes_numbered(vm->possible_owners, vm->n_possible_owners);
+	uint64_t preferred = nodes_numbered(vm->preferred_owners, vm->n_preferred_owners);
+	bool matters = !set;
+
+	for (size_t i = 0; set && i < set->n_changes; i++) {
+		if (strcmp(set->changes[i]->key, "owners") == 0)
+			owners = nodes_named(state, set->changes[i]->value);
+		else if (strcmp(set->changes[i]->key, "prefer") == 0)
+			preferred = nodes_named(state, set->changes[i]->value);
+		else
+			continue;
+		matters = true;
+	}
+	if (!matters || !owners || !(preferred & ~owners))
+		return NULL;
+	return mem_printf(MSG_ARBITER_PREFERS_IN_VAIN, vm->name,
+			  node_name(state, plan_lowest(preferred & ~owners)));
+}
+
+char *vm_faults_warning_of(const struct state *state, const Wire__Command *command)
+{
+	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_SET
+				     ? state_vm_named(state, command->vm_set->name)
+				     : NULL;
+
+	return vm ? preference_warning(state, vm, command->vm_set) : NULL;
+}
+
 void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
 {
+	_cleanup_(freep) char *preference = preference_warning(state, vm, NULL);
 	struct needed_notes notes = needed_notes_of(state, vm);
 	char text[JUDGE_WHY_SIZE];
 
@@ -157,6 +213,8 @@ void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
 		json_array_append_new(list, view_text(text));
 	if (!vm->no_ha && needed_files_outside(state, vm, text, sizeof(text)))
 		json_array_append_new(list, view_text(text));
+	if (preference)
+		json_array_append_new(list, view_text(preference));
 }
 
 bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests operators' queries: which are understood, which are refused, and lists in pages. */
 #include "tests/unit/control_fixture.h"
+#include "tests/unit/said.h"
 #include "tests/unit/unit.h"
 
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterd/control/read_private.h"
+#include "clusterd/control/vm_faults.h"
 #include "clusterd/core/maintain/maintenance.h"
+#include "messages/arbiter.h"
+#include "placement/cluster.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -72,6 +76,9 @@ static void test_bad_questions(void)
 		{ "{'do':'vm','name':'web0','x':1}", "bad-request" },
 		{ "{'do':'vms','name':'web0'}", "bad-request" },
 		{ "{'do':'node','name':'n9'}", "no-such" },
+		{ "{'do':'balance','name':'web0'}", "bad-request" },
+		{ "{'do':'balance','name':'nope','node':'n2'}", "no-such" },
+		{ "{'do':'balance','name':'web0','node':'n9'}", "no-such" },
 		{ "{'do':'dumpxml','name':'nope'}", "no-such" },
 		{ "{'do':'progress','name':'nope'}", "no-such" },
 		{ "{'do':'operation'}", "bad-request" },
@@ -83,6 +90,7 @@ static void test_bad_questions(void)
 	};
 	struct core *core = control_fixture_core(1, 10);
 
+	control_fixture_voters(core, 3);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct api_error refusal;
 		size_t pages;
@@ -462,6 +470,97 @@ static void test_turn_after_boot(void)
 	core_free(core);
 }
 
+static bool any_says(const json_t *texts, const char *message)
+{
+	const json_t *text;
+	size_t i;
+
+	json_array_foreach(texts, i, text)
+		if (said_has(json_string_value(text), SAID(message)))
+			return true;
+	return false;
+}
+
+static bool is_obstacle(struct core *core, const char *message)
+{
+	struct read_request reading = { .name = "web0", .node_name = "n2" };
+	struct view_source source = control_fixture_source(core);
+	json_auto_t *answer = NULL;
+	struct api_error refusal;
+	bool last;
+
+	source.busy = core_balance(core);
+	source.busy.clock_ms = 2000;
+	CU_ASSERT_EQUAL(read_balance(&reading, &source, &answer, &last, &refusal), 0);
+	return any_says(json_object_get(answer, "obstacles"), message);
+}
+
+static void test_obstacles(void)
+{
+	const char *const messages[] = { MSG_ARBITER_IN_PAUSE,	MSG_ARBITER_VM_RESTS,
+					 MSG_ARBITER_NO_RETURN, MSG_ARBITER_LEFT_PREFERRED,
+					 MSG_ARBITER_TOO_LONG,	MSG_ARBITER_PROBATION };
+	struct core *core = control_fixture_core(1, 10);
+	Wire__Cluster cluster;
+	Wire__Vm vm = *state_vm_named(core_state(core), "web0");
+	Wire__Node node = *state_node(core_state(core), 2);
+	Wire__Holder holder = WIRE__HOLDER__INIT, *holders = &holder;
+	Wire__Relieved relieved = WIRE__RELIEVED__INIT;
+	Wire__Disarm pause = WIRE__DISARM__INIT;
+
+	control_fixture_voters(core, 3);
+	cluster = *state_cluster(core_state(core));
+	CU_ASSERT(is_obstacle(core, MSG_ARBITER_RECOMMENDS));
+	for (size_t i = 0; i < ARRAY_SIZE(messages); i++)
+		CU_ASSERT_FALSE(is_obstacle(core, messages[i]));
+	pause.until_ms = 60000;
+	cluster.balance_pause = &pause;
+	relieved.moved_ms = 1000;
+	relieved.left = plan_bit(2);
+	node.crashes = holder.node = relieved.times = vm.max_move_s = 1;
+	vm.relieved = &relieved;
+	vm.maybe = &holders;
+	vm.preferred_owners = (uint32_t[]){ 2 };
+	vm.n_maybe = vm.n_preferred_owners = 1;
+	control_fixture_load(core, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
+	control_fixture_load(core, WIRE__TABLE__TABLE_NODE, 2, &node.base);
+	control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
+	for (size_t i = 0; i < ARRAY_SIZE(messages); i++)
+		CU_ASSERT(is_obstacle(core, messages[i]));
+	core_free(core);
+}
+
+static bool setting_warns(struct core *core, const char *key, const char *value)
+{
+	Wire__Param change = { .key = (char *)key, .value = (char *)value }, *changes = &change;
+	Wire__VmSet set = { .name = (char *)"web0", .n_changes = 1, .changes = &changes };
+	Wire__Command command = { .body_case = WIRE__COMMAND__BODY_VM_SET, .vm_set = &set };
+	_cleanup_(freep) char *warning = vm_faults_warning_of(core_state(core), &command);
+
+	return warning != NULL;
+}
+
+static void test_preference_in_vain(void)
+{
+	struct core *core = control_fixture_core(1, 10);
+	Wire__Vm vm = *state_vm_named(core_state(core), "web0");
+	json_auto_t *warnings = json_array();
+
+	vm.possible_owners = (uint32_t[]){ 1 };
+	vm.preferred_owners = (uint32_t[]){ 2 };
+	vm.n_possible_owners = vm.n_preferred_owners = 1;
+	vm_faults_warn(core_state(core), &vm, warnings);
+	CU_ASSERT(any_says(warnings, MSG_ARBITER_PREFERS_IN_VAIN));
+	control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
+	CU_ASSERT(setting_warns(core, "owners", "n1"));
+	CU_ASSERT(setting_warns(core, "prefer", "n1,n2"));
+	CU_ASSERT_FALSE(setting_warns(core, "owners", "n1,n2"));
+	CU_ASSERT_FALSE(setting_warns(core, "owners", ""));
+	CU_ASSERT_FALSE(setting_warns(core, "prefer", "n1"));
+	CU_ASSERT_FALSE(setting_warns(core, "priority", "low"));
+	core_free(core);
+}
+
 UNIT_MAIN("clusterd/control/read", { "pages", test_pages },
 	  { "reservation_test", test_reservation_test }, { "xml in parts", test_xml_in_parts },
 	  { "bad questions", test_bad_questions }, { "events", test_events },
@@ -469,4 +568,5 @@ UNIT_MAIN("clusterd/control/read", { "pages", test_pages },
 	  { "volume nodes", test_volume_nodes },
 	  { "volume of gone nodes", test_volume_of_gone_nodes }, { "as of", test_as_of },
 	  { "operations", test_operations }, { "pending", test_pending },
+	  { "obstacles", test_obstacles }, { "preference in vain", test_preference_in_vain },
 	  { "validated", test_validated }, { "turn after boot", test_turn_after_boot })
