@@ -167,5 +167,35 @@ static void test_made(void)
 	unlink(path);
 }
 
+#define CARD(n, more) "{\"mac\":\"52:54:00:00:00:0" n "\",\"kind\":\"bridge\"," more "}"
+#define ON_BR0 "\"source\":\"br0\",\"queues\":1,\"mtu\":0"
+#define EDITED(pending)                                                                            \
+	{ "{\"do\":\"vms\"}",                                                                      \
+	  { OK("[{\"name\":\"a\",\"pending_restart\":" pending ",\"essence\":{\"nics\":["          \
+	       CARD("1", "\"source\":\"br1\",\"queues\":4,\"mtu\":9000") "," CARD("2", ON_BR0)     \
+	       "]},\"live\":{\"nics\":[" CARD("1", ON_BR0) "," CARD("3", ON_BR0) "]}}]") } },      \
+	{ "{\"do\":\"dumpxml\"}",                                                                  \
+	  { OK("{\"xml\":\"<domain><devices><interface type='bridge'><model type='virtio'/>"       \
+	       "<mac address='52:54:00:00:00:01'/><source bridge='br1'/><driver queues='4'/>"      \
+	       "<mtu size='9000'/></interface></devices></domain>\"}") } }
+#define TABLE(pending) EDITED(pending), { "{\"do\":\"status\"}", { OK("{}") } }
+
+static void test_pending_cards(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "vm nic list", .script = { TABLE("true") },
+		  .out = "br0     -  up       -       1    -  bridge=br1 queues=4 mtu=9000\n" },
+		{ .line = "vm nic list", .script = { TABLE("true") },
+		  .out = "  added\na   52:54:00:00:00:03" },
+		{ .line = "vm nic list", .script = { TABLE("true") }, .out = "  removed\n" },
+		{ .line = "vm nic list", .script = { TABLE("false") }, .out = "4  9000\n",
+		  .not_out = "NEXT START" },
+		{ .line = "vm nic list --json", .script = { EDITED("true") },
+		  .out = "\n    \"mtu\": 9000,\n", .not_out = "00:03" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
 UNIT_MAIN("clusterctl/cmd/vm_hardware", { "size", test_size }, { "devices", test_devices },
-	  { "files", test_files }, { "made", test_made })
+	  { "files", test_files }, { "made", test_made }, { "pending cards", test_pending_cards })
