@@ -227,6 +227,41 @@ static int why_print_node(const struct judged *judged, const struct explain_node
 	return EXIT_OK;
 }
 
+/* NULL: the question is about a file or about no migration, or the daemon does not answer it. */
+static json_t *why_ask_balancer(struct ctl *ctl, const struct judged *judged, uint32_t node)
+{
+	struct ctl_error error = { 0 };
+	json_auto_t *balance = NULL;
+
+	if (cli_value(ctl->call, "snapshot") || !judged->on || (judged->on & plan_bit(node)))
+		return NULL;
+	if (!ctl_ask_object(ctl, json_pack("{s:s, s:s, s:s, s:b}", "do", "balance", "name",
+					   judged->snapshot->vm_names[judged->vm], "node",
+					   judged->snapshot->node_names[node], "whole", true),
+			    &balance, &error))
+		ctl_error_free(&error);
+	return json_incref(json_object_get(balance, "obstacles"));
+}
+
+static void why_print_balancer(struct ctl *ctl, const struct judged *judged, uint32_t node)
+{
+	json_auto_t *obstacles = why_ask_balancer(ctl, judged, node);
+	const json_t *obstacle;
+	size_t i;
+
+	if (json_array_size(obstacles))
+		printf("The balancer is held back from migrating %s to %s:\n",
+		       judged->snapshot->vm_names[judged->vm], judged->snapshot->node_names[node]);
+	else if (obstacles)
+		printf("No pause, hold or probation applies. To see what the balancer plans, run "
+		       "clusterctl balance status\n");
+	json_array_foreach(obstacles, i, obstacle) {
+		_cleanup_(freep) char *line = table_clean(json_string_value(obstacle) ?: "");
+
+		printf("  %s\n", line);
+	}
+}
+
 int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 {
 	const char *name = cli_word(call, 1);
@@ -247,9 +282,11 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 		exit = ctl_fail(ctl, &error);
 	} else if (ctl->json) {
 		json_t *json = json_of(&judged);
+		json_t *answer = json_array_get(json_object_get(json, "nodes"), i);
 
-		exit = ctl_print_json(
-			json_incref(json_array_get(json_object_get(json, "nodes"), i)));
+		json_object_set_new(answer, "balancer",
+				    why_ask_balancer(ctl, &judged, node) ?: json_array());
+		exit = ctl_print_json(json_incref(answer));
 		json_decref(json);
 	} else {
 		exit = why_print_node(&judged, &judged.nodes[i]);
@@ -258,6 +295,7 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 			_cleanup_(json_decrefp) json_t *vm = why_ask_record(ctl, &judged);
 
 			say_obstacle(ctl, &judged, vm);
+			why_print_balancer(ctl, &judged, node);
 		}
 	}
 	if (judged.snapshot)

@@ -134,7 +134,8 @@ static const struct cli_command commands[] = {
 		.options = { OF_SNAPSHOT },
 		.run = cmd_why_not,
 		.brief = "show why a VM cannot run on a node",
-		.help = "Shows what, if anything, prevents a VM from running on a node.",
+		.help = "Shows what, if anything, prevents a VM from running on a node, and what "
+			"holds the balancer back from migrating it there.",
 		.example = "  clusterctl why-not web1 n2",
 	},
 	{

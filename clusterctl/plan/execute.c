@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/plan/execute.h"
 
+#include <stdio.h>
+
 #include "api/json_field.h"
 #include "clusterctl/report/change.h"
 
@@ -60,6 +62,8 @@ int plan_execute(struct ctl *ctl, const struct cluster_model *snapshot, const st
 	struct execution execution = { .ctl = ctl, .begun = json_array(), .names = json_array() };
 	bool json = ctl->json;
 
+	/* The plan is on stdout, and must come before the progress on stderr, also in a pipe. */
+	fflush(stdout);
 	/* The plan was the only JSON document; progress is printed for people. */
 	ctl->json = false;
 	for (size_t i = 0; i < plan->steps_n && execution.exit != EXIT_UNKNOWN; i++)

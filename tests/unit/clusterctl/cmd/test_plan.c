@@ -8,7 +8,10 @@
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #define SMALL                                                                                      \
 	"{\"settings\":{\"overhead_mib\":0,\"overhead_percent\":0,\"reserve_mib\":0,"              \
@@ -284,7 +287,72 @@ static void test_json(void)
 	}
 }
 
+#define LIVE_CLUSTER                                                                               \
+	{ "{\"do\":\"settings\"}",                                                                 \
+	  { OK("[{\"name\":\"balance.high_percent\",\"value\":\"80\"},"                            \
+	       "{\"name\":\"balance.low_percent\",\"value\":\"70\"}]") } },                        \
+	{ "{\"do\":\"snapshot-nodes\"}",                                                           \
+	  { OK("[{\"name\":\"n1\",\"memory_mib\":8192},"                                           \
+	       "{\"name\":\"n2\",\"memory_mib\":8192}]") } },                                      \
+	{ "{\"do\":\"snapshot-vms\"}",                                                             \
+	  { OK("[{\"name\":\"a\",\"node\":\"n1\",\"memory_mib\":3072},"                            \
+	       "{\"name\":\"b\",\"node\":\"n1\",\"memory_mib\":3072}]") } }
+#define BALANCER(reply) { "{\"do\":\"balance\",\"name\":\"a\",\"node\":\"n2\"}", { reply } }
+#define RECORD { "{\"do\":\"vm\"}", { OK("{}") } }
+
+static void test_why_not_balanced(void)
+{
+	static const struct scene scenes[] = {
+		{ .line = "why-not a n2",
+		  .script = { LIVE_CLUSTER, RECORD, BALANCER(OK("{\"obstacles\":[\"x\",\"y\"]}")) },
+		  .out = "from migrating a to n2:\n  x\n  y\n" },
+		{ .line = "why-not a n2",
+		  .script = { LIVE_CLUSTER, RECORD, BALANCER(OK("{\"obstacles\":[]}")) },
+		  .out = "No pause, hold or probation" },
+		{ .line = "why-not a n2 --json",
+		  .script = { LIVE_CLUSTER, BALANCER(OK("{\"obstacles\":[\"x\"]}")) },
+		  .out = "\"balancer\": [\n    \"x\"" },
+		{ .line = "why-not a n2",
+		  .script = { LIVE_CLUSTER, RECORD, BALANCER(NO("bad-request", "an old daemon")) },
+		  .out = "Nothing prevents", .not_out = "balancer" },
+	};
+
+	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
+}
+
+/* As with 2>&1 into a file, where only stdout is buffered. */
+static void test_plan_comes_first(void)
+{
+	static const struct exchange script[] = {
+		LIVE_CLUSTER, { "{\"do\":\"command\"}", { OK("{\"op\":0}") } }, { 0 }
+	};
+	static char buffer[BUFSIZ], said[1000];
+	FILE *log = tmpfile();
+	pid_t daemon, client;
+	const char *plan;
+
+	fake_daemon_set_up();
+	daemon = fake_daemon_start_daemon(script);
+	fflush(NULL);
+	client = fork();
+	if (client == 0) {
+		dup2(fileno(log), STDOUT_FILENO);
+		dup2(fileno(log), STDERR_FILENO);
+		setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
+		fake_daemon_run_line("balance --now");
+		_exit(fflush(NULL));
+	}
+	waitpid(client, NULL, 0);
+	waitpid(daemon, NULL, 0);
+	CU_ASSERT(pread(fileno(log), said, sizeof(said) - 1, 0) > 0);
+	plan = strstr(said, "1 VM moves");
+	CU_ASSERT(plan && strstr(plan, "was moved"));
+	fclose(log);
+}
+
 UNIT_MAIN("clusterctl/cmd/plan", { "why not", test_why_not },
+	  { "why not balanced", test_why_not_balanced },
+	  { "plan comes first", test_plan_comes_first },
 	  { "usage", test_usage }, { "errors", test_errors },
 	  { "tables", test_tables }, { "held", test_held }, { "admission", test_admission },
 	  { "consolidate", test_consolidate }, { "json", test_json })
