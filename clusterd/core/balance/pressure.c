@@ -210,6 +210,7 @@ size_t pressure_unrelieved(struct pressure *pressure, const struct movable *mova
 			   struct balance_finding *ret, size_t max)
 {
 	uint64_t covered = pressure->unsettled;	/* nodes whose CPU load needs no more words */
+	uint64_t named[LOAD_FIGURES] = { 0 };	/* nodes whose worst VM stands for the others */
 	struct offload_move move;
 	size_t n = 0;
 
@@ -222,6 +223,11 @@ size_t pressure_unrelieved(struct pressure *pressure, const struct movable *mova
 		    (covered & busy) || !pressure_sign_holds(pressure, sign))
 			continue;
 		covered |= busy;
+		if (sign->is_futile && sign->need.vm != OFFLOAD_NO_VM) {
+			if (named[sign->figure] & plan_bit(sign->need.node))
+				continue;
+			named[sign->figure] |= plan_bit(sign->need.node);
+		}
 		if (!sign->is_futile)
 			outcome = offload_find(&pressure->offload, &sign->need, movable, &move);
 		if (outcome != OFFLOAD_FOUND)

@@ -326,6 +326,23 @@ static void test_own_fault(void)
 	STAYS(MSG_LOAD_OWN_MEMORY);
 }
 
+static void test_many_wait(void)
+{
+	static struct balance_decision decision;
+
+	begin(100, 100);
+	for (uint32_t v = 2; v <= 302; v++) {
+		fleet_add(fleet, v == 302 ? 2 : 1, 128, 0);
+		limit_waits(v, 2, 0);
+		fleet->vms[v].wait = v == 7 ? 90 : 50;
+	}
+	CU_ASSERT_EQUAL(minutes(20), NEVER);
+	balance_decide(&fleet->view, false, &decision);
+	CU_ASSERT(decision.findings_n == 2 && decision.findings[1].node == 2);
+	CU_ASSERT(said_has(decision.findings[0].text,
+			   SAID(MSG_LOAD_ALSO_OTHERS, "count=299", MSG_LOAD_VM_CPU, "vm=vm7")));
+}
+
 static void test_slow_disks(void)
 {
 	static struct balance_decision decision;
@@ -418,6 +435,7 @@ UNIT_MAIN("clusterd/core/balance/pressure", { "spike", test_spike }, { "lasting"
 	  { "many small", test_many_small }, { "no help", test_no_help },
 	  { "placement", test_placement }, { "cheaper one moves", test_cheaper_one_moves },
 	  { "own fault", test_own_fault }, { "memory", test_memory },
+	  { "many wait", test_many_wait },
 	  { "huge VM", test_huge_vm }, { "slow disks", test_slow_disks },
 	  { "idle vCPUs", test_idle_vcpus }, { "busy before", test_busy_before },
 	  { "memory of a VM", test_memory_of_vm }, { "absurd reports", test_absurd_reports })
