@@ -87,7 +87,7 @@ static uint64_t preferred_to(const struct plan_vm *vm, uint32_t node)
 	return nodes;
 }
 
-static bool rule_is_broken(const struct assignment *assignment, uint32_t r, uint32_t node)
+bool repair_is_broken(const struct assignment *assignment, uint32_t r, uint32_t node)
 {
 	const struct plan_rule *rule = &assignment->of->rules[r];
 
@@ -104,7 +104,7 @@ uint32_t repair_count_broken(const struct assignment *assignment, uint32_t vm)
 	if (!node)
 		return 0;
 	for (uint32_t t = assignment->ties_of[vm]; t < assignment->ties_of[vm + 1]; t++)
-		n += rule_is_broken(assignment, assignment->ties[t], node);
+		n += repair_is_broken(assignment, assignment->ties[t], node);
 	return n + (preferred_to(&assignment->of->vms[vm], node) != 0);
 }
 

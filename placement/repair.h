@@ -24,6 +24,8 @@ struct repair_move {
 	uint32_t vm, from, to;
 };
 
+/* Whether the VMs of rule r that are on this node break it. */
+bool repair_is_broken(const struct assignment *assignment, uint32_t r, uint32_t node);
 /* Counts the rules that the VM breaks, plus one if it is not on its first preferred node. */
 uint32_t repair_count_broken(const struct assignment *assignment, uint32_t vm);
 

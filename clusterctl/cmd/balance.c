@@ -80,9 +80,7 @@ int cmd_balance_status(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	json_auto_t *balance = NULL;
 
-	/* With many findings and long names, the answer needs more than one record. */
-	if (!ctl_ask_object(ctl, json_pack("{s:s,s:b}", "do", "balance", "whole", true), &balance,
-			    &error))
+	if (!ctl_ask_object(ctl, ctl_request("balance"), &balance, &error))
 		return ctl_fail(ctl, &error);
 	if (ctl->json)
 		return ctl_print_json(json_incref(balance));

@@ -11,14 +11,13 @@
 #include "clusterd/core/balance/comeback.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
-#include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/pins.h"
 #include "messages/arbiter.h"
 #include "messages/cluster.h"
 #include "placement/cluster.h"
 #include "wire/json.h"
 
-enum { RECENT_MAX = 20, WEEK_MS = 7 * 86400 * 1000 };
+enum { RECENT_MAX = 20 };
 
 static const struct view_field pause_fields[] = {
 	{ "who", TEXT, "who paused it" },
@@ -156,9 +155,7 @@ static void obstacles_of_vm(const struct balance_view *view, const Wire__Vm *vm,
 	if (arbiter_nodes_left(vm, view->clock_ms) & plan_bit(id))
 		json_array_append_new(list,
 				      json_sprintf(MSG_ARBITER_NO_RETURN, vm->name, to->name));
-	if (vm->relieved && (vm->relieved->left & plan_bit(id)) &&
-	    view->clock_ms <= vm->relieved->moved_ms + WEEK_MS &&
-	    record_has_node(vm->preferred_owners, vm->n_preferred_owners, id))
+	if (balance_preferred_left(vm, view->clock_ms) & plan_bit(id))
 		json_array_append_new(list,
 				      json_sprintf(MSG_ARBITER_LEFT_PREFERRED, vm->name, to->name));
 	if (rival)
@@ -172,8 +169,7 @@ static void obstacle_of_size(const struct balance_view *view, const Wire__Vm *vm
 	const char *setting = vm->max_move_s ? "migration_timeout" : "migration.max_total_s";
 	uint64_t limit_s =
 		vm->max_move_s ?: state_setting_number(view->state, SET_MIGRATION_MAX_TOTAL_S);
-	uint64_t takes_s = loads_touched_mib(loads_last_of_vm(view->loads, vm->id), vm) /
-			   network_estimate_mib_s(view->state, vm->owner, to);
+	uint64_t takes_s = balance_copy_s(view, vm, to);
 	char takes[TEXT_QUANTITY_SIZE], limit[TEXT_QUANTITY_SIZE];
 
 	if (!limit_s || takes_s <= limit_s)

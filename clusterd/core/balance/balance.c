@@ -75,7 +75,7 @@ static const Wire__Vm *round_vm(const struct round *round, uint32_t at)
 	return state_at(round->view->state, WIRE__TABLE__TABLE_VM, at);
 }
 
-static uint64_t copy_s(const struct balance_view *view, const Wire__Vm *vm, uint32_t to)
+uint64_t balance_copy_s(const struct balance_view *view, const Wire__Vm *vm, uint32_t to)
 {
 	return loads_touched_mib(loads_last_of_vm(view->loads, vm->id), vm) /
 	       network_estimate_mib_s(view->state, vm->owner, to);
@@ -97,7 +97,7 @@ static void judge_reach(struct round *round, uint32_t at, struct reach *reach)
 	left &= ~arbiter_nodes_left(vm, view->clock_ms) & ~pins_rival_nodes(view->state, vm);
 	for (; left; left &= left - 1) {
 		const Wire__Node *node = state_node(view->state, plan_lowest(left));
-		uint64_t takes_s = copy_s(view, vm, plan_lowest(left));
+		uint64_t takes_s = balance_copy_s(view, vm, plan_lowest(left));
 
 		round->judged++;
 		if ((limit_s && takes_s > limit_s) ||
@@ -144,7 +144,7 @@ static uint64_t nodes_idle(void *userdata, uint32_t at)
 }
 
 /* A node that is too busy every morning must not get the VM that prefers it back every evening. */
-static uint64_t preferred_nodes_left(const Wire__Vm *vm, uint64_t clock_ms)
+uint64_t balance_preferred_left(const Wire__Vm *vm, uint64_t clock_ms)
 {
 	uint64_t nodes = 0;
 
@@ -159,7 +159,7 @@ static uint64_t nodes_calm(void *userdata, uint32_t at)
 {
 	struct round *round = userdata;
 	uint64_t nodes = nodes_idle(round, at) &
-			 ~preferred_nodes_left(round_vm(round, at), round->view->clock_ms);
+			 ~balance_preferred_left(round_vm(round, at), round->view->clock_ms);
 
 	if (round->cause == MOVE_CAUSE(SHARE))
 		nodes &= round->reach[at].near;

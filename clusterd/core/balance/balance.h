@@ -49,6 +49,11 @@ static inline bool balance_is_for_pressure(Wire__VmMove__Cause cause)
 	return cause >= MOVE_CAUSE(MEMORY) && cause <= MOVE_CAUSE(LOAD);
 }
 
+/* The expected time for copying the VM's memory to that node. */
+uint64_t balance_copy_s(const struct balance_view *view, const Wire__Vm *vm, uint32_t to);
+/* The preferred nodes that the VM had to leave within the last week. */
+uint64_t balance_preferred_left(const Wire__Vm *vm, uint64_t clock_ms);
+
 enum { BALANCE_MOVES_MAX = 16, BALANCE_FINDINGS_MAX = 32 };
 
 struct balance_decision {

@@ -349,15 +349,6 @@ static bool node_finding(struct order *order, const struct movable *movable, uin
 	       say_no_share(order, node, ret);
 }
 
-static bool violates_rule(const struct assignment *assignment, uint32_t at, uint32_t rule)
-{
-	uint64_t on = assignment->on[at];
-
-	if (!assignment->of->rules[rule].apart)
-		return assignment->rule[rule].on != on;
-	return !(assignment_keeping(assignment, rule, at, assignment->nodes | on) & on);
-}
-
 /* "apart=dc, owners=n1,n2". A long list is cut, so that the finding has room for its reason. */
 static void list_violated(const struct order *order, uint32_t at, char *ret, size_t size)
 {
@@ -369,7 +360,7 @@ static void list_violated(const struct order *order, uint32_t at, char *ret, siz
 		uint32_t rule = assignment->ties[t];
 		const struct affinity_rule *name = &order->projected.layout.rules.names[rule];
 
-		if (violates_rule(assignment, at, rule))
+		if (repair_is_broken(assignment, rule, vm->owner))
 			buf_printf(&all, ", %s=%s", affinity_keys[name->key], name->word);
 	}
 	for (size_t i = 0; i < vm->n_possible_owners && is_on_forbidden_node(order, at); i++)
