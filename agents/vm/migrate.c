@@ -825,15 +825,52 @@ static void give_up_save(void *context)
 	request_answer(context, &reply);
 }
 
+static bool saved_guest_has_panicked(void *context)
+{
+	struct request *request = context;
+	bool has_panicked;
+
+	pthread_mutex_lock(&request->agent->lock);
+	has_panicked = request->guest->move.has_panicked;
+	pthread_mutex_unlock(&request->agent->lock);
+	return has_panicked;
+}
+
+/* libvirt's event does not tell which client has destroyed the guest. */
+static void note_end_by_save(void *context)
+{
+	struct request *request = context;
+
+	pthread_mutex_lock(&request->agent->lock);
+	request->guest->ending = true;
+	pthread_mutex_unlock(&request->agent->lock);
+}
+
+/* The guest has run since the live save, which does not make the next image stale. */
+static bool fall_back_to_ordinary_save(void *context)
+{
+	struct request *request = context;
+
+	pthread_mutex_lock(&request->agent->lock);
+	request->guest->save_was_live = false;
+	pthread_mutex_unlock(&request->agent->lock);
+	return !atomic_load(&request->answered);
+}
+
 static void run_save(struct request *request, virConnectPtr conn, bool live, struct outcome *ret)
 {
+	struct live_save save = { .has_panicked = saved_guest_has_panicked,
+				  .before_end = note_end_by_save,
+				  .falls_back = fall_back_to_ordinary_save,
+				  .context = request };
 	struct guest *guest = request->guest;
 	struct save_watch *watch = NULL;
 	pid_t pid;
 
 	if (qemu_process_find(guest->uuid, &pid) == 0)
 		watch = save_watch_begin(pid, SAVE_STALL_MINUTES * 60000, give_up_save, request);
-	saved_memory_save(conn, guest->uuid, request->body->save->path, live, &guest->cancel, ret);
+	saved_memory_save(conn, guest->uuid, request->body->save->path, live ? &save : NULL,
+			  &guest->cancel, ret);
 	save_watch_end(watch);
 	if (live)
 		settle_cancel(request, conn, ret);

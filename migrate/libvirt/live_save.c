@@ -39,6 +39,7 @@ enum {
 
 /* The thread that steers libvirt's job, over a connection of its own. */
 struct pacer {
+	struct live_save *save;
 	virDomainPtr domain;
 	const char *draft;
 	const atomic_bool *cancel;
@@ -135,6 +136,25 @@ static bool volume_is_nearly_full(int fd)
 	       (uint64_t)fs.f_bavail * fs.f_frsize >> 20 < RESERVE_MIB;
 }
 
+static bool domain_runs(virDomainPtr domain)
+{
+	int state, reason;
+
+	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_RUNNING;
+}
+
+/* libvirt also reports success for a guest that was paused already. */
+static void pause_for_rest(struct pacer *pacer)
+{
+	bool was_running = domain_runs(pacer->domain);
+
+	if (virDomainSuspend(pacer->domain) < 0)
+		return;
+	pacer->has_paused = true;
+	pacer->save->has_suspended = was_running;
+	virDomainMigrateSetMaxSpeed(pacer->domain, ANY_MIB_S, 0);
+}
+
 /* The guest runs for one pass only: the destination reads every further one during the pause. */
 static void pace_once(struct pacer *pacer)
 {
@@ -150,11 +170,8 @@ static void pace_once(struct pacer *pacer)
 		virDomainAbortJob(pacer->domain);
 		return;
 	}
-	if (!pacer->has_paused && (pass > 1 || !pacer->is_limited) &&
-	    virDomainSuspend(pacer->domain) == 0) {
-		pacer->has_paused = true;
-		virDomainMigrateSetMaxSpeed(pacer->domain, ANY_MIB_S, 0);
-	}
+	if (!pacer->has_paused && (pass > 1 || !pacer->is_limited))
+		pause_for_rest(pacer);
 	flush_draft(pacer);
 }
 
@@ -194,43 +211,79 @@ static char *memory_snapshot_xml(virDomainPtr domain, const char *draft)
  * QEMU before 9.0 misses writes of an emulated guest during a live copy, if it can read the marks
  * of written pages 64 at a time. It does so when the size of the memory is a multiple of that.
  */
-static bool may_miss_writes(virDomainPtr domain, const char *uuid)
+bool live_save_may_miss_writes(const char *xml, unsigned long qemu_version, const char *cmdline,
+			       size_t len)
 {
 	enum { FIXED_VERSION = 9000000, WORD_KIB = 64 * 4 };
 	static const char option[] = "\0-m\0";
-	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
-	char path[64], words[16384] = "";
-	unsigned long version = 0;
-	const char *size;
+	const char *size = memmem(cmdline, len, option, sizeof(option) - 1);
 	char *unit;
-	pid_t pid;
 
-	if ((xml && strstr(xml, "<domain type='kvm'") == xml) ||
-	    (virConnectGetVersion(virDomainGetConnect(domain), &version) == 0 &&
-	     version >= FIXED_VERSION))
+	if ((xml && strstr(xml, "<domain type='kvm'") == xml) || qemu_version >= FIXED_VERSION)
 		return false;
-	if (qemu_process_find(uuid, &pid) < 0)
-		return true;
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	size = memmem(words, qemu_process_read_file(path, words, sizeof(words) - 1), option,
-		      sizeof(option) - 1);
 	size = size ? strpbrk(size + sizeof(option) - 1, "0123456789") : NULL;
 	return !size || strtoull(size, &unit, 10) % WORD_KIB == 0 || (*unit != 'k' && *unit != 'K');
 }
 
-static bool domain_runs(virDomainPtr domain)
+static bool may_miss_writes(virDomainPtr domain, const char *uuid)
 {
-	int state, reason;
+	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
+	char path[64], words[16384] = "";
+	unsigned long version;
+	size_t len = 0;
+	pid_t pid;
 
-	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_RUNNING;
+	if (virConnectGetVersion(virDomainGetConnect(domain), &version) < 0)
+		version = 0;
+	if (qemu_process_find(uuid, &pid) == 0) {
+		snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
+		len = qemu_process_read_file(path, words, sizeof(words) - 1);
+	}
+	return live_save_may_miss_writes(xml, version, words, len);
 }
 
-bool live_save_has_paused(virDomainPtr domain)
+/* -1: the guest is not paused, or has panicked. */
+static int pause_reason_of(const struct live_save *save, virDomainPtr domain)
 {
 	int state, reason;
 
-	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
-	       (reason == VIR_DOMAIN_PAUSED_UNKNOWN || reason == VIR_DOMAIN_PAUSED_SNAPSHOT);
+	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_PAUSED)
+		return -1;
+	return save->has_panicked(save->context) ? -1 : reason;
+}
+
+bool live_save_is_undisturbed(const struct live_save *save, virDomainPtr domain)
+{
+	int reason = pause_reason_of(save, domain);
+
+	return reason == VIR_DOMAIN_PAUSED_UNKNOWN || reason == VIR_DOMAIN_PAUSED_SNAPSHOT;
+}
+
+/* During the job, libvirt gives the reason "snapshot" to a pause that any client has ordered. */
+bool live_save_has_paused(const struct live_save *save, virDomainPtr domain)
+{
+	int reason = pause_reason_of(save, domain);
+
+	return reason == VIR_DOMAIN_PAUSED_UNKNOWN ||
+	       (reason == VIR_DOMAIN_PAUSED_SNAPSHOT && save->has_suspended);
+}
+
+bool live_save_recover(const struct live_save *save, virDomainPtr domain, uint64_t free_bytes)
+{
+	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
+	virDomainJobInfo job;
+
+	if (!save->has_broken || !memory ||
+	    free_bytes < memory + memory / 128 + ((uint64_t)RESERVE_MIB << 20) ||
+	    virDomainGetJobInfo(domain, &job) < 0 || job.type != VIR_DOMAIN_JOB_NONE ||
+	    !domain_runs(domain))
+		return false;
+	/*
+	 * QEMU 7.2 may run the guest with inactive disks after a job that ended at its switch, and
+	 * would then crash in the next save. A resume activates disks of every kind.
+	 */
+	return virDomainSuspend(domain) == 0 && !save->has_panicked(save->context) &&
+	       virDomainResume(domain) == 0;
 }
 
 static enum live_save_result write_draft(virDomainPtr domain, const char *xml, struct pacer *pacer,
@@ -243,6 +296,7 @@ static enum live_save_result write_draft(virDomainPtr domain, const char *xml, s
 	_cleanup_(freep) char *error = NULL;
 	virDomainSnapshotPtr snapshot;
 	pthread_t thread;
+	bool is_aborted;
 
 	if (virDomainMigrateSetMaxDowntime(domain, REST_MS, 0) < 0 || atomic_load(pacer->cancel) ||
 	    pthread_create(&thread, NULL, pacer_thread, pacer) != 0)
@@ -257,32 +311,36 @@ static enum live_save_result write_draft(virDomainPtr domain, const char *xml, s
 	error = mem_strdup(pacer->lacks_space ? "the volume for the VM's memory is nearly full: "
 						"free some space, and try again"
 					      : connection_error());
-	if (!pacer->has_begun && connection_error_code() != VIR_ERR_OPERATION_ABORTED &&
-	    domain_runs(domain)) {
+	is_aborted = connection_error_code() == VIR_ERR_OPERATION_ABORTED;
+	if (!pacer->has_begun && !is_aborted && domain_runs(domain)) {
 		fprintf(stderr, "agent kind=vm no-live-save name=%s reason=\"%s\"\n",
 			virDomainGetName(domain), error);
 		return LIVE_SAVE_UNFIT;
 	}
+	pacer->save->has_broken = pacer->lacks_space || !is_aborted;
 	*ret_error = steal_ptr(error);
 	return LIVE_SAVE_FAILED;
 }
 
 /* A snapshot, unlike a save, takes no definition for the next QEMU. */
-static enum live_save_result finish_draft(virDomainPtr domain, const char *draft,
-					  const char *next_xml, char **ret_error)
+static enum live_save_result finish_draft(struct live_save *save, virDomainPtr domain,
+					  const char *draft, const char *next_xml, char **ret_error)
 {
-	if (next_xml && virDomainSaveImageDefineXML(virDomainGetConnect(domain), draft, next_xml,
-						    VIR_DOMAIN_SAVE_RUNNING) < 0)
+	save->has_broken = next_xml &&
+			   virDomainSaveImageDefineXML(virDomainGetConnect(domain), draft, next_xml,
+						       VIR_DOMAIN_SAVE_RUNNING) < 0;
+	if (save->has_broken)
 		*ret_error = mem_strdup(connection_error());
-	else if (!live_save_has_paused(domain))
+	else if (!live_save_is_undisturbed(save, domain))
 		*ret_error = mem_strdup(LIVE_SAVE_DISTURBED);
 	else
 		return LIVE_SAVE_DONE;
 	return LIVE_SAVE_FAILED;
 }
 
-enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint64_t free_bytes,
-				    const atomic_bool *cancel, char **ret_error)
+enum live_save_result live_save_run(struct live_save *save, virDomainPtr domain, const char *draft,
+				    uint64_t free_bytes, const atomic_bool *cancel,
+				    char **ret_error)
 {
 	_cleanup_(freep) char *uri = virConnectGetURI(virDomainGetConnect(domain));
 	_cleanup_(freep) char *xml = memory_snapshot_xml(domain, draft);
@@ -290,7 +348,7 @@ enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint
 	_cleanup_(connection_close) struct libvirt_connection link = { .uri = uri };
 	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
 	/* With a timely pause, a page is written twice at most, with a header of 8 bytes. */
-	struct pacer pacer = { .draft = draft, .cancel = cancel, .fd = -1,
+	struct pacer pacer = { .save = save, .draft = draft, .cancel = cancel, .fd = -1,
 			       .size_limit = 2 * memory + memory / 128 +
 					     ((uint64_t)SPARE_MIB << 20) };
 	char uuid[VIR_UUID_STRING_BUFLEN];
@@ -304,5 +362,7 @@ enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint
 		return LIVE_SAVE_UNFIT;
 	result = write_draft(domain, xml, &pacer, ret_error);
 	virDomainFree(pacer.domain);
-	return result == LIVE_SAVE_DONE ? finish_draft(domain, draft, next_xml, ret_error) : result;
+	if (result != LIVE_SAVE_DONE)
+		return result;
+	return finish_draft(save, domain, draft, next_xml, ret_error);
 }

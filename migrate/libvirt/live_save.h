@@ -13,6 +13,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <libvirt/libvirt.h>
@@ -23,15 +24,43 @@ enum live_save_result {
 	LIVE_SAVE_FAILED, /* the guest may be running, paused or gone */
 };
 
+/* One live save. The caller sets the first four members, and zeroes the rest. */
+struct live_save {
+	bool (*has_panicked)(void *context); /* libvirt shows that only some time after its job */
+	void (*before_end)(void *context);   /* the image is durable, and the guest is ended next */
+	bool (*falls_back)(void *context);   /* an ordinary save is next; false forbids it */
+	void *context;
+
+	bool has_suspended; /* the guest was running until the save paused it */
+	bool has_broken;    /* the draft could not be written, and no other tool aborted the job */
+};
+
 #define LIVE_SAVE_DISTURBED                                                                        \
 	"the VM's state changed while its memory was being saved: check it with clusterctl vm "    \
 	"show, and try again"
 
 /* The caller removes the draft, and frees *ret_error, which is set with LIVE_SAVE_FAILED. */
-enum live_save_result live_save_run(virDomainPtr domain, const char *draft, uint64_t free_bytes,
-				    const atomic_bool *cancel, char **ret_error);
+enum live_save_result live_save_run(struct live_save *save, virDomainPtr domain, const char *draft,
+				    uint64_t free_bytes, const atomic_bool *cancel,
+				    char **ret_error);
 
-/* Whether the guest is paused as a live save pauses it, and not by a user or a disk. */
-bool live_save_has_paused(virDomainPtr domain);
+/* Whether the guest is paused as the job leaves it: it has neither been resumed nor crashed. */
+bool live_save_is_undisturbed(const struct live_save *save, virDomainPtr domain);
+
+/* Whether the save has paused the guest, and not a panic, a disk or another tool. */
+bool live_save_has_paused(const struct live_save *save, virDomainPtr domain);
+
+/*
+ * After a failure, when its files are gone for good: prepares the guest for an ordinary save. False
+ * if that would be unsafe, or could take the space that is kept for the disks of other guests.
+ */
+bool live_save_recover(const struct live_save *save, virDomainPtr domain, uint64_t free_bytes);
+
+/*
+ * Whether a live copy may lack writes of the guest. xml may be NULL, and qemu_version 0, if they
+ * are unknown. cmdline is that of its QEMU, with a zero byte after the len bytes.
+ */
+bool live_save_may_miss_writes(const char *xml, unsigned long qemu_version, const char *cmdline,
+			       size_t len);
 
 #endif

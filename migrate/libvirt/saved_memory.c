@@ -19,7 +19,6 @@
 #include "migrate/libvirt/domain_state.h"
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/late_write.h"
-#include "migrate/libvirt/live_save.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 
@@ -197,6 +196,7 @@ static uint64_t free_bytes(const char *path)
 struct halt {
 	bool ours;
 	unsigned id;
+	const struct live_save *live; /* that may have paused it; NULL: pause_first() has */
 };
 
 /*
@@ -240,13 +240,14 @@ static int memory_save(virDomainPtr domain, const char *path)
  * The draft becomes the image while the guest is paused and libvirt has no job, so that only an
  * order can resume it. Ending the guest first would lose its memory if we died in between.
  */
-static enum live_save_result save_live(virDomainPtr domain, const char *path,
-				       const atomic_bool *cancel, char **ret_error)
+static enum live_save_result save_live(struct live_save *live, virDomainPtr domain,
+				       const char *path, const atomic_bool *cancel,
+				       char **ret_error)
 {
 	enum { HUGE_END_MS = 9 * 60 * 1000 };
 	char draft[PATH_SIZE], uuid[VIR_UUID_STRING_BUFLEN];
-	enum live_save_result result =
-		live_save_run(domain, draft_of(path, draft), free_bytes(path), cancel, ret_error);
+	enum live_save_result result = live_save_run(live, domain, draft_of(path, draft),
+						     free_bytes(path), cancel, ret_error);
 	int r;
 
 	if (result != LIVE_SAVE_DONE)
@@ -265,10 +266,11 @@ static enum live_save_result save_live(virDomainPtr domain, const char *path,
 		return LIVE_SAVE_FAILED;
 	}
 	/* The storage may have taken long, and no job has kept others from resuming the guest. */
-	if (virDomainGetUUIDString(domain, uuid) < 0 || !live_save_has_paused(domain)) {
+	if (virDomainGetUUIDString(domain, uuid) < 0 || !live_save_is_undisturbed(live, domain)) {
 		*ret_error = mem_strdup(LIVE_SAVE_DISTURBED);
 		return LIVE_SAVE_FAILED;
 	}
+	live->before_end(live->context);
 	/* After an error QEMU may be ending, and must not be taken for a guest that can go on. */
 	if (virDomainDestroy(domain) < 0)
 		qemu_process_kill(uuid, HUGE_END_MS);
@@ -276,15 +278,15 @@ static enum live_save_result save_live(virDomainPtr domain, const char *path,
 }
 
 /* True: the image was written, and the guest was told to end. Else *ret_error may say why not. */
-static bool save_and_end(virDomainPtr domain, const char *path, bool live,
+static bool save_and_end(virDomainPtr domain, const char *path, struct live_save *live,
 			 const atomic_bool *cancel, struct halt *ret_halt, char **ret_error)
 {
 	enum live_save_result result =
-		live ? save_live(domain, path, cancel, ret_error) : LIVE_SAVE_UNFIT;
+		live ? save_live(live, domain, path, cancel, ret_error) : LIVE_SAVE_UNFIT;
 	int r;
 
-	if (result == LIVE_SAVE_FAILED && live_save_has_paused(domain))
-		*ret_halt = (struct halt){ .ours = true, .id = virDomainGetID(domain) };
+	if (result == LIVE_SAVE_FAILED)
+		*ret_halt = (struct halt){ true, virDomainGetID(domain), live };
 	if (result != LIVE_SAVE_UNFIT || atomic_load(cancel))
 		return result == LIVE_SAVE_DONE;
 	r = pause_first(domain, ret_halt);
@@ -322,9 +324,10 @@ static int await_end(virConnectPtr conn, const char *uuid)
 /*
  * Complete or not, the image must be gone for good before the guest runs on, and its disks with it.
  * If it cannot go on, the code that wants it running sees that. A save may come back very late: the
- * guest here may be another life by then, which is not ours to resume.
+ * guest here may be another life by then, which is not ours to resume. False: the image may be
+ * left, or the guest is not the one that we have halted.
  */
-static void go_on(virConnectPtr conn, const char *uuid, const char *path,
+static bool go_on(virConnectPtr conn, const char *uuid, const char *path,
 		  const struct halt *halt)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
@@ -332,9 +335,13 @@ static void go_on(virConnectPtr conn, const char *uuid, const char *path,
 
 	unlink(draft_of(path, draft));
 	if ((unlink(path) < 0 && errno != ENOENT) || sync_parent(path) < 0 || !halt->ours)
-		return;
-	if (connection_domain(conn, uuid, &domain) == 0 && virDomainGetID(domain) == halt->id)
+		return false;
+	if (connection_domain(conn, uuid, &domain) < 0 || virDomainGetID(domain) != halt->id)
+		return false;
+	/* The reason is read last, because removing a large file takes long. */
+	if (!halt->live || live_save_has_paused(halt->live, domain))
 		virDomainResume(domain);
+	return true;
 }
 
 static bool was_begun(const char *path)
@@ -358,8 +365,9 @@ static void judge_begun(virConnectPtr conn, virDomainPtr domain, const char *uui
 	outcome_set(ret, OUTCOME_FAILED, "an earlier attempt to save the VM did not stop it");
 }
 
-void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, bool live,
-		       const atomic_bool *cancel, struct outcome *ret)
+/* True: a live save has failed, and the guest is ready for an ordinary one. */
+static bool try_save(virConnectPtr conn, const char *uuid, const char *path, struct live_save *live,
+		     const atomic_bool *cancel, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	_cleanup_(freep) char *error = NULL;
@@ -369,23 +377,12 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, b
 	bool saved = false;
 	int r;
 
-	if (!saved_memory_path_ok(path)) {
-		outcome_set(ret, OUTCOME_REFUSED,
-			    "%.300s is not a valid path for saved memory", path);
-		return;
-	}
-	r = make_dirs(path);
-	if (r < 0) {
-		outcome_set(ret, OUTCOME_REFUSED, "the directory of %.300s cannot be created: %s",
-			    path, strerror(-r));
-		return;
-	}
 	free_before = free_bytes(path);
 	r = connection_domain(conn, uuid, &domain);
 	if (r == 0 && virDomainIsActive(domain) == 1) {
 		if (was_begun(draft_of(path, draft)) || was_begun(path)) {
 			judge_begun(conn, domain, uuid, path, ret);
-			return;
+			return false;
 		}
 		saved = save_and_end(domain, path, live, cancel, &halt, &error);
 	}
@@ -405,8 +402,33 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, b
 			    "the VM's memory was saved, but its QEMU process has not exited");
 	} else {
 		judge_failed(path, error, free_before, atomic_load(cancel), ret);
-		go_on(conn, uuid, path, &halt);
+		return go_on(conn, uuid, path, &halt) && halt.live && !atomic_load(cancel) &&
+		       live_save_recover(halt.live, domain, free_bytes(path)) &&
+		       halt.live->falls_back(halt.live->context);
 	}
+	return false;
+}
+
+void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
+		       struct live_save *live, const atomic_bool *cancel, struct outcome *ret)
+{
+	int r;
+
+	if (!saved_memory_path_ok(path)) {
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "%.300s is not a valid path for saved memory", path);
+		return;
+	}
+	r = make_dirs(path);
+	if (r < 0) {
+		outcome_set(ret, OUTCOME_REFUSED, "the directory of %.300s cannot be created: %s",
+			    path, strerror(-r));
+		return;
+	}
+	if (!try_save(conn, uuid, path, live, cancel, ret))
+		return;
+	fprintf(stderr, "agent kind=vm live-save-failed uuid=%s reason=\"%s\"\n", uuid, ret->text);
+	try_save(conn, uuid, path, NULL, cancel, ret);
 }
 
 static int memory_restore(virConnectPtr conn, const char *path, const char *xml)

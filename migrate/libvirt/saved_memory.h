@@ -16,6 +16,7 @@
 
 #include <libvirt/libvirt.h>
 
+#include "migrate/libvirt/live_save.h"
 #include "migrate/libvirt/result.h"
 
 /*
@@ -25,10 +26,11 @@
  * there is no complete image. TIMEOUT: what became of it is not known yet; ask again. The path must
  * be VOLUME/.clusterd/state/NAME, and used for no other save. Once *cancel is set, no save is
  * begun; one that libvirt does already goes on. With live, the guest runs during most of the save
- * where that is possible (live_save.h).
+ * where that is possible (live_save.h); an ordinary save follows a live one that broke, if that is
+ * safe. live may be NULL.
  */
-void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, bool live,
-		       const atomic_bool *cancel, struct outcome *ret);
+void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
+		       struct live_save *live, const atomic_bool *cancel, struct outcome *ret);
 
 /*
  * Restores from path, or from path.consumed, with its virtual CPUs stopped. OK: it is here, paused,

@@ -556,6 +556,17 @@ class Proof:
         print("   cancelled save:", reply["code"], reply["text"])
         guest.ask(b, drop_image={"path": image})
 
+    def live_image(self) -> None:
+        """A live save destroys the guest, which is no power-off by another tool."""
+        guest = Guest(self.lab, "web1")
+        a = self.agent("n1", guest)
+        image = f"/clusterstorage/.clusterd/state/{guest.uuid}.2.sav"
+        guest.start(a)
+        save = guest.ask(a, save={"path": image, "live": True})
+        expect(guest.ask(a, drop_image={"path": image}), "ok")
+        expect(save, "ok", "absent")
+        assert save["domain"]["cause"] == "killed", save
+
     def cut_save(self):
         """libvirtd dies when an image is complete, and before it ends the guest; then, all the rest."""
         guest = Guest(self.lab, "web1")
@@ -674,7 +685,7 @@ class Proof:
 
 SCENARIOS = ("power", "causes", "daemon_restarts", "hung_libvirtd", "late_start", "chain", "many", "start_cost",
              "move", "lost_reply", "late_reply", "move_fails", "agents_restart", "image", "cut_save",
-             "foreign_copy", "hook", "fence")
+             "live_image", "foreign_copy", "hook", "fence")
 
 
 def main():

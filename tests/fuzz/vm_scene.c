@@ -855,8 +855,8 @@ bool handover_clear(const char *uuid, pid_t pid, uint32_t timeout_ms)
 	return true;
 }
 
-void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path, bool live,
-		       const atomic_bool *cancel, struct outcome *ret)
+void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
+		       struct live_save *live, const atomic_bool *cancel, struct outcome *ret)
 {
 	must_be_asked(WIRE__AGENT_REQUEST__BODY_SAVE, uuid);
 	scene_run_one();

@@ -5,7 +5,11 @@
 # limit: 900
 name=live-save
 states=$lab_dir/shared/.clusterd/state
-guest_mib=320 guest_options=tick.fill_mb=128 add_on $name n2
+guests+=("$name")
+lab guest $name 320 tick.fill_mb=128 |
+	sed "s,<on_crash>destroy,<on_crash>preserve,; s,^ *<memballoon,<panic model='isa'/>&," >"$scratch/$name.xml"
+done_ ctl vm add "$scratch/$name.xml" --stopped
+start_on $name n2
 one_boot=$(boot $name)
 
 signal() { lab exec "$from" kill "-$1" "$2"; } # SIGNAL PID
@@ -26,6 +30,7 @@ hold_writer() {
 	writer=$(lab exec "$from" timeout 60 nice -n -20 sh -ec "clusterctl vm migrate $name $to --quick --no-wait >&2 &
 		until pid=\$(pgrep -P $libvirtd libvirt_iohelpe); do sleep 0.01; done; kill -STOP \$pid; echo \$pid")
 	until_true "the size of the file is limited" is_limited
+	op=$(vm_of $name 'd["op"]')
 }
 
 # The same, until libvirt has finished, but the agent has not heard of that.
@@ -60,10 +65,30 @@ done_ ctl vm cancel $name --no-wait
 signal CONT "$writer"
 goes_on "$from"
 
-note "the file reaches its limit"
+note "the file reaches its limit, and an ordinary save follows"
+break_writer() {
+	lab exec "$from" prlimit --pid "$writer" --fsize=1000000
+	signal CONT "$writer"
+}
 hold_writer
-lab exec "$from" prlimit --pid "$writer" --fsize=1000000
-signal CONT "$writer"
+break_writer
+goes_on "$to"
+
+note "none follows if another tool has paused the guest"
+hold_writer
+done_ lab exec "$from" virsh suspend $name
+break_writer
+goes_on "$from"
+
+note "the file would fit, but only into the space that is kept for other guests"
+on_node=/clusterstorage/.clusterd/state
+done_ lab exec "$from" mount -t tmpfs -o size=2g small $on_node
+hold_writer
+done_ lab exec "$from" mount -o remount,size=500m $on_node
+signal CONT "$writer" || true
+refused 1 "nearly full" ctl operation wait "$op"
+equal "the files left" "" "$(lab exec "$from" ls $on_node)"
+done_ lab exec "$from" umount --lazy $on_node
 goes_on "$from"
 
 note "the agent dies in the first pass; the next one may cancel the job and try again"
@@ -92,6 +117,25 @@ note "the guest is resumed from outside after the job"
 hold_draft
 done_ lab exec "$from" virsh resume $name
 signal CONT "$agent"
+goes_on "$from"
+
+note "the guest is resumed from outside while the renamed file is synced"
+hold_draft
+# A lease holds up the agent's open(). It is granted only on a file that is not open, so the draft is replaced.
+python3 -c '
+import fcntl, os, signal, sys
+signal.signal(signal.SIGIO, signal.SIG_IGN)
+os.unlink(sys.argv[1])
+draft = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT)
+fcntl.fcntl(draft, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+signal.pause()' "$states"/*.direct &
+holder=$!
+until_true "the lease is held" grep "LEASE.* $holder " /proc/locks
+signal CONT "$agent"
+until_true "the draft is renamed" compgen -G "$states/*.sav"
+done_ lab exec "$from" virsh resume $name
+kill $holder
+refused 1 "state changed" ctl operation wait "$op"
 goes_on "$from"
 
 note "the agent dies while libvirt ends QEMU"
@@ -127,6 +171,15 @@ ticks_on $name
 signal KILL "$qemu"
 signal KILL "$agent"
 until_true "it has booted again" other_boot $name "$one_boot"
+until_true "no file is left" no_file
+
+note "the guest panics in the first pass, and is not resumed"
+monitor() { lab exec "$from" virsh qemu-monitor-command $name --hmp "$1"; }
+hold_writer
+done_ monitor "o /b 0x505 1"
+signal CONT "$writer" || true
+refused 1 "crashed during the migration" ctl operation wait "$op"
+has "QEMU's state" 'guest-panicked|postmigrate' "$(monitor "info status")"
 until_true "no file is left" no_file
 done_ ctl vm stop $name --force
 

@@ -134,7 +134,7 @@ static void test_lost_libvirt(void)
 	snprintf(path, sizeof(path), "%s/.clusterd/state/x.sav", dir);
 	CU_ASSERT_EQUAL_FATAL(virInitialize(), 0);
 	virSetErrorFunc(NULL, silent);
-	saved_memory_save(NULL, "5c0ffee5-0000-4000-8000-00000000beef", path, false, &cancel,
+	saved_memory_save(NULL, "5c0ffee5-0000-4000-8000-00000000beef", path, NULL, &cancel,
 			  &outcome);
 	CU_ASSERT_EQUAL(outcome.code, OUTCOME_TIMEOUT);
 	snprintf(path, sizeof(path), "%s/.clusterd/state", dir);
@@ -144,5 +144,22 @@ static void test_lost_libvirt(void)
 	CU_ASSERT_EQUAL(rmdir(dir), 0);
 }
 
+#define MAY_MISS(xml, version, cmdline)                                                            \
+	live_save_may_miss_writes(xml, version, cmdline, sizeof(cmdline))
+
+static void test_missed_writes(void)
+{
+	static const char emulated[] = "<domain type='qemu' id='1'>";
+
+	CU_ASSERT(MAY_MISS(emulated, 8002009, "qemu\0-m\0size=262144k"));
+	CU_ASSERT_FALSE(MAY_MISS(emulated, 9000000, "qemu\0-m\0size=262144k"));
+	CU_ASSERT_FALSE(MAY_MISS("<domain type='kvm' id='1'>", 7002000, "qemu\0-m\0size=262144k"));
+	CU_ASSERT_FALSE(MAY_MISS(emulated, 7002000, "qemu\0-machine\0q35\0-m\0size=262080K"));
+	/* A size without a unit is in MiB. */
+	CU_ASSERT(MAY_MISS(emulated, 7002000, "qemu\0-m\0" "257"));
+	CU_ASSERT(MAY_MISS(NULL, 0, ""));
+}
+
 UNIT_MAIN("migrate/libvirt/saved_memory", { "paths", test_paths }, { "look", test_look },
-	  { "drop", test_drop }, { "lost_libvirt", test_lost_libvirt })
+	  { "drop", test_drop }, { "lost_libvirt", test_lost_libvirt },
+	  { "missed_writes", test_missed_writes })
