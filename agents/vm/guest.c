@@ -373,6 +373,24 @@ void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_
 	upkeep_seen(agent, guest, &observed);
 }
 
+bool guest_events_show_standstill(const struct agent *agent, const struct guest *guest)
+{
+	return guest->move.active && guest->move.suspended && !guest->move.resumed &&
+	       !guest->ending && agent->connected && !agent->lost &&
+	       agent->life == guest->move.life;
+}
+
+bool guest_awaits_hand_over_locked(struct agent *agent, struct guest *guest)
+{
+	bool stands;
+
+	pthread_mutex_lock(&agent->lock);
+	stands = guest_events_show_standstill(agent, guest) && guest->stopped < 0 &&
+		 !guest->move.is_answered;
+	pthread_mutex_unlock(&agent->lock);
+	return stands && guest->last.state == DOMAIN_STATE_PAUSED;
+}
+
 void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
 			     struct libvirt_connection *link)
 {

@@ -25,28 +25,9 @@ struct watch {
 	struct vm_move move; /* as it was when it began */
 };
 
-/* No event contradicts the standstill, and no event can have been missed. */
-static bool events_show_standstill(const struct agent *agent, const struct guest *guest)
-{
-	return guest->move.active && guest->move.suspended && !guest->move.resumed &&
-	       !guest->ending && agent->connected && !agent->lost &&
-	       agent->life == guest->move.life;
-}
-
-bool guest_awaits_hand_over_locked(struct agent *agent, struct guest *guest)
-{
-	bool stands;
-
-	pthread_mutex_lock(&agent->lock);
-	stands = events_show_standstill(agent, guest) && guest->stopped < 0 &&
-		 !guest->move.is_answered;
-	pthread_mutex_unlock(&agent->lock);
-	return stands && guest->last.state == DOMAIN_STATE_PAUSED;
-}
-
 static bool goes_on_locked(const struct watch *w)
 {
-	return events_show_standstill(w->agent, w->guest) &&
+	return guest_events_show_standstill(w->agent, w->guest) &&
 	       w->guest->move.suspended_ms == w->move.suspended_ms;
 }
 

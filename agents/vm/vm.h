@@ -241,6 +241,14 @@ struct guest *guest_of(struct agent *agent, const Wire__DomainRef *ref);
 int guest_lock(struct guest *guest, uint64_t timeout_ms);
 void guest_unlock(struct guest *guest);
 void guest_look_locked(struct agent *agent, struct guest *guest, struct libvirt_connection *link);
+/* Under agent->lock: a move has stopped the guest; no event contradicts that, or was missed. */
+bool guest_events_show_standstill(const struct agent *agent, const struct guest *guest);
+/*
+ * Whether the last look found the guest paused at the end of a move, and no event has come since.
+ * Routine looks then leave libvirt alone: it answers nothing about the guest for 200 ms while it
+ * ends it, and the hand-over needs the guest's lock for its report. The move's end brings a look.
+ */
+bool guest_awaits_hand_over_locked(struct agent *agent, struct guest *guest);
 /* After a look: activates the disks of a guest that runs without them (block_inactive.h). */
 void guest_mend_disks_locked(struct agent *agent, struct guest *guest,
 			     struct libvirt_connection *link);
@@ -339,12 +347,6 @@ Wire__AgentReply__Code request_code(enum outcome_code code);
  * from now on until it is gone.
  */
 void guest_watch_standstill(struct agent *agent, struct guest *guest, virConnectPtr events);
-/*
- * Whether the last look found the guest paused at the end of a move, and no event has come since.
- * Routine looks then leave libvirt alone: it answers nothing about the guest for 200 ms while it
- * ends it, and the hand-over needs the guest's lock for its report. The move's end brings a look.
- */
-bool guest_awaits_hand_over_locked(struct agent *agent, struct guest *guest);
 /*
  * libvirtd was away, or is, so that events of its last move may have been missed: has it ended the
  * guest since, at the end of that move, or was about to? Then notes handed_over. Gives that.

@@ -40,6 +40,7 @@
 #include "migrate/libvirt/saved_memory.h"
 #include "migrate/libvirt/stable_name.h"
 #include "migrate/libvirt/start_mark.h"
+#include "migrate/libvirt/vcpu_time.h"
 #include "migrate/libvirt/write_lock.h"
 #include "process/clock.h"
 
@@ -853,6 +854,11 @@ bool handover_clear(const char *uuid, pid_t pid, uint32_t timeout_ms)
 		return false;
 	note_gone(uuid, true);
 	return true;
+}
+
+int vcpu_time_prepare(void)
+{
+	return -1;
 }
 
 void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
