@@ -862,7 +862,8 @@ static void run_save(struct request *request, virConnectPtr conn, bool live, str
 	struct live_save save = { .has_panicked = saved_guest_has_panicked,
 				  .before_end = note_end_by_save,
 				  .falls_back = fall_back_to_ordinary_save,
-				  .context = request };
+				  .context = request,
+				  .due_ms = request->job.due_ms };
 	struct guest *guest = request->guest;
 	struct save_watch *watch = NULL;
 	pid_t pid;

@@ -279,6 +279,7 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	struct agent *agent = look->agent;
 	struct guest *guest = look->guest;
 	struct guest_look how = take_look_request(agent, guest);
+	bool is_leaving;
 
 	/* QEMU is silent during a long switch: more looks would only fill the pool. */
 	note_switch(agent, guest, false);
@@ -300,12 +301,13 @@ static void run_look(struct job *job, struct libvirt_connection *link)
 	/* A move may have been cancelled while libvirtd or the agent was away. */
 	if (how.forced || !guest->live_told)
 		guest_mend_disks_locked(agent, guest, link);
+	is_leaving = guest_awaits_hand_over_locked(agent, guest);
 	pthread_mutex_lock(&agent->lock);
 	how.live |= guest->look_live;
-	guest->look_live = false;
+	guest->look_live = how.live && is_leaving;
 	pthread_mutex_unlock(&agent->lock);
 	/* The definition is not final before the guest runs: QEMU may lack CPU features. */
-	if ((how.live || !guest->live_told) && !guest_awaits_hand_over_locked(agent, guest) &&
+	if ((how.live || !guest->live_told) && !is_leaving &&
 	    (guest->last.state == DOMAIN_STATE_RUNNING || !guest_is_being_made(agent, guest)))
 		tell_live_locked(agent, guest, link);
 	guest_unlock(guest);

@@ -181,6 +181,7 @@ static void *pacer_thread(void *context)
 
 	for (clock_sleep(LOOK_MS); !atomic_load(&pacer->is_over); clock_sleep(LOOK_MS))
 		pace_once(pacer);
+	pacer->lacks_space |= volume_is_nearly_full(pacer->fd);
 	closep(&pacer->fd);
 	return NULL;
 }
@@ -273,6 +274,9 @@ bool live_save_recover(const struct live_save *save, virDomainPtr domain, uint64
 	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
 	virDomainJobInfo job;
 
+	/* The guest must not be paused for a save that will run out of time. */
+	if (save->due_ms && clock_ms() + (clock_ms() - save->begun_ms) > save->due_ms)
+		return false;
 	if (!save->has_broken || !memory ||
 	    free_bytes < memory + memory / 128 + ((uint64_t)RESERVE_MIB << 20) ||
 	    virDomainGetJobInfo(domain, &job) < 0 || job.type != VIR_DOMAIN_JOB_NONE ||
@@ -317,7 +321,8 @@ static enum live_save_result write_draft(virDomainPtr domain, const char *xml, s
 			virDomainGetName(domain), error);
 		return LIVE_SAVE_UNFIT;
 	}
-	pacer->save->has_broken = pacer->lacks_space || !is_aborted;
+	/* Something else is filling the volume, and an ordinary save would not stop for that. */
+	pacer->save->has_broken = !pacer->lacks_space && !is_aborted;
 	*ret_error = steal_ptr(error);
 	return LIVE_SAVE_FAILED;
 }
@@ -360,6 +365,7 @@ enum live_save_result live_save_run(struct live_save *save, virDomainPtr domain,
 	    connection_get(&link, &conn) < 0 ||
 	    connection_domain(conn, uuid, &pacer.domain) < 0)
 		return LIVE_SAVE_UNFIT;
+	save->begun_ms = clock_ms();
 	result = write_draft(domain, xml, &pacer, ret_error);
 	virDomainFree(pacer.domain);
 	if (result != LIVE_SAVE_DONE)

@@ -24,15 +24,17 @@ enum live_save_result {
 	LIVE_SAVE_FAILED, /* the guest may be running, paused or gone */
 };
 
-/* One live save. The caller sets the first four members, and zeroes the rest. */
+/* One live save. The caller sets the first five members, and zeroes the rest. */
 struct live_save {
 	bool (*has_panicked)(void *context); /* libvirt shows that only some time after its job */
 	void (*before_end)(void *context);   /* the image is durable, and the guest is ended next */
 	bool (*falls_back)(void *context);   /* an ordinary save is next; false forbids it */
 	void *context;
+	uint64_t due_ms;		     /* by clock_ms(); 0: there is no deadline */
 
+	uint64_t begun_ms;
 	bool has_suspended; /* the guest was running until the save paused it */
-	bool has_broken;    /* the draft could not be written, and no other tool aborted the job */
+	bool has_broken;    /* the draft has failed, but not for lack of space or by an abort */
 };
 
 #define LIVE_SAVE_DISTURBED                                                                        \
@@ -52,7 +54,7 @@ bool live_save_has_paused(const struct live_save *save, virDomainPtr domain);
 
 /*
  * After a failure, when its files are gone for good: prepares the guest for an ordinary save. False
- * if that would be unsafe, or could take the space that is kept for the disks of other guests.
+ * if that would be unsafe, or if too little free space or time is left.
  */
 bool live_save_recover(const struct live_save *save, virDomainPtr domain, uint64_t free_bytes);
 

@@ -91,6 +91,15 @@ equal "the files left" "" "$(lab exec "$from" ls $on_node)"
 done_ lab exec "$from" umount --lazy $on_node
 goes_on "$from"
 
+note "the volume was nearly full, and has free space again without the draft"
+done_ lab exec "$from" mount -t tmpfs -o size=2g small $on_node
+hold_writer
+lab exec "$from" sh -c "fallocate --keep-size --length 1700m $on_node/*.direct"
+signal CONT "$writer" || true
+refused 1 "nearly full" ctl operation wait "$op"
+done_ lab exec "$from" umount --lazy $on_node
+goes_on "$from"
+
 note "the agent dies in the first pass; the next one may cancel the job and try again"
 hold_writer
 signal KILL "$agent"
