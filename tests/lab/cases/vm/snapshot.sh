@@ -59,7 +59,7 @@ note "nor is such an older file added to a running guest"
 qemu-img create -q -f qcow2 "$disks/data.qcow2" 16M
 qemu-img create -q -f qcow2 -b data.qcow2 -F qcow2 "$disks/data.snap"
 touch -d 'next hour' "$disks/data.snap"
-refused 1 "has a newer overlay, .*data.snap, which" ctl vm disk add $name /clusterstorage/$name/data.qcow2
+refused 1 "has a newer overlay, .*data.snap, " ctl vm disk add $name /clusterstorage/$name/data.qcow2
 equal "its disks" 1 "$(vm_of $name 'len(d["essence"]["disks"])')"
 
 note "libvirt moves none live that has a snapshot"
