@@ -26,6 +26,7 @@ enum {
 	LONG_CLOSED_MS = 5000,		/* without an open epoch: more than a failure takes */
 	REJOIN_GRACE_MS = 15000,	/* then the others have so long to come back, too */
 	REJOIN_SUM_MS = 60000,		/* and no longer, however often the network goes away */
+	LATE_MS = 1000,			/* the longest wait for members to become READY */
 	FREEZE_AGAIN_MS = 1000, /* repeats the notice that peers may have missed */
 	LEAVE_MS = 4000,        /* a clean leave is tried for so long */
 };
@@ -313,6 +314,34 @@ static void note_epoch(struct core *core)
 	core->seen_ring |= core->standing.ring;
 }
 
+/*
+ * An epoch opens as soon as a majority is READY, and the other members follow when their disks have
+ * synced. A decision in between would take them for down. A member that has used up the wait is not
+ * awaited again until it has been READY, so that one bad disk does not slow every failover.
+ */
+static void note_late_nodes(struct core *core, struct update *update)
+{
+	const struct replica_standing *standing = &core->standing;
+	uint64_t late;
+
+	if (!standing->open)
+		return;
+	/* Only open time counts. A new wait in each short epoch could starve the leader. */
+	if (core->late_until_ms && core->closed_ms)
+		core->late_until_ms += core->now_ms - core->closed_ms;
+	core->overdue_nodes &= ~standing->ready_nodes;
+	late = standing->epoch_nodes & ~standing->ready_nodes & ~core->overdue_nodes;
+	if (late && !core->late_until_ms)
+		core->late_until_ms = core->now_ms + LATE_MS;
+	if (late && core->now_ms < core->late_until_ms) {
+		update_wake(update, core->late_until_ms);
+	} else if (core->late_until_ms) {
+		core->overdue_nodes |= late;
+		core->late_until_ms = 0;
+		reconcile_queue_hear(&core->queue, TOPIC_STANDING);
+	}
+}
+
 static bool stands_the_same(const struct replica_standing *a, const struct replica_standing *b)
 {
 	return a->open == b->open && a->ready == b->ready && a->epoch == b->epoch &&
@@ -371,6 +400,7 @@ void core_step(struct core *core, const struct event *event, struct update *upda
 	replica_standing(core->replica, &core->standing);
 	if (core->standing.open && (!was.open || core->standing.epoch != was.epoch))
 		update->opened = true;
+	note_late_nodes(core, update);
 	note_epoch(core);
 	note_changes(core, &was);
 	note_outside(core);

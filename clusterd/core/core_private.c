@@ -117,3 +117,8 @@ bool core_is_ready(const struct core *core, uint32_t node)
 {
 	return (core->standing.ready_nodes & vm_phase_bit(node)) != 0;
 }
+
+bool core_awaits_members(const struct core *core)
+{
+	return core->late_until_ms != 0;
+}

@@ -68,6 +68,8 @@ struct core {
 	uint64_t freeze_epoch, freeze_ms;	/* in which and when that was proposed last */
 	uint64_t seen_ring;		/* nodes that were in the ring since this daemon began */
 	uint64_t grace_ms;		/* until then, nodes that were not seen may still come */
+	uint64_t late_until_ms;		/* see core_awaits_members(); 0: none is awaited */
+	uint64_t overdue_nodes;		/* were awaited in vain, and have not been READY since */
 	uint64_t closed_ms;		/* since when no epoch is open here; 0 = one is */
 	uint64_t rejoin_ms;		/* when they got that anew, after a while; 0 = never */
 	bool scattered;			/* and no majority was in the ring meanwhile */
@@ -140,5 +142,7 @@ uint64_t core_clock_ms(const struct core *core);
 uint64_t core_disarmed_ms(const struct core *core);
 bool core_is_disarmed(const struct core *core, struct update *update);
 bool core_is_ready(const struct core *core, uint32_t node);
+/* The epoch has just opened, and more members are about to be READY. The end wakes the core. */
+bool core_awaits_members(const struct core *core);
 
 #endif

@@ -117,7 +117,7 @@ void leader_run(struct core *core, struct update *update)
 	bool leading = core->standing.open && core->standing.ready &&
 		       core->standing.leader == core->node && state_cluster(core->state);
 
-	if (!leading) {
+	if (!leading || core_awaits_members(core)) {
 		leader_rest(core);
 	} else if (reconcile_queue_begin(core, RECONCILER_LEADER, update)) {
 		leader_run_tasks(core, update);

@@ -34,6 +34,7 @@ enum {
 	BARRIER_MS = 1500,		/* libvirt's hook waits for 2 s (agents/hook/main.c) */
 	ON_RECORD_MS = 4500,		/* the longest wait for a loss to be on record */
 	GIVE_WAY_MS = 10000,		/* and for an optional migration to end */
+	SPARE_MS = 500,			/* a wait for members ends so long before a timeout */
 	JUDGED_MAX = 4,			/* in one step, for each may take some ms */
 };
 
@@ -591,6 +592,18 @@ static bool is_too_early(const struct core *core, const struct pending *pending,
 	return node->state == WIRE__NODE__STATE__UP && !is_heard(core, pending->node);
 }
 
+/* A request that has long waited for the epoch is judged before its own time runs out. */
+static bool awaits_members(const struct core *core, const struct pending *pending,
+			   struct update *update)
+{
+	uint64_t until_ms = pending->since_ms + limit_of(pending) - SPARE_MS;
+
+	if (pending->barrier || !core_awaits_members(core) || core->now_ms >= until_ms)
+		return false;
+	update_wake(update, until_ms);
+	return true;
+}
+
 /* A request is not refused for a migration that nobody has asked for: that one is cancelled. */
 static bool awaits_balancer(struct core *core, struct pending *pending, struct update *update)
 {
@@ -630,7 +643,8 @@ void requests_run(struct core *core, struct update *update)
 		if (!core->standing.open && pending->vouches)
 			request_vouch_for_peer(core, pending, update);
 		/* Many may have waited for the epoch: the others have their turn at once. */
-		judge = open && !pending->prepared && !is_too_early(core, pending, update);
+		judge = open && !pending->prepared && !is_too_early(core, pending, update) &&
+			!awaits_members(core, pending, update);
 		if (judge && awaits_balancer(core, pending, update))
 			continue;
 		if (judge && judged++ >= JUDGED_MAX) {

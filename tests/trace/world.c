@@ -340,6 +340,11 @@ void world_sync_together(struct world *world)
 	world->sync_together = true;
 }
 
+void world_slow_disk(struct world *world, unsigned node, uint64_t sync_ms)
+{
+	world->machines[node].sync_ms = sync_ms;
+}
+
 static bool sync_disks(struct world *world)
 {
 	bool did = false;
@@ -350,6 +355,11 @@ static bool sync_disks(struct world *world)
 
 		if (!machine->core || machine->persisted == machine->to_persist)
 			continue;
+		if (!machine->synced_ms)
+			machine->synced_ms = world->now_ms + machine->sync_ms;
+		if (world->now_ms < machine->synced_ms)
+			continue;
+		machine->synced_ms = 0;
 		machine->persisted = event.persisted = machine->to_persist;
 		world_take(world, n, &event);
 		did = true;
@@ -465,6 +475,10 @@ uint64_t world_next_deadline(const struct world *world)
 	for (unsigned n = 1; n <= world->nodes; n++)
 		if (world->machines[n].lags_ms && world->machines[n].lags_ms < next)
 			next = world->machines[n].lags_ms;
+	for (unsigned n = 1; n <= world->nodes; n++)
+		if (world->machines[n].synced_ms > world->now_ms &&
+		    world->machines[n].synced_ms < next)
+			next = world->machines[n].synced_ms;
 	return next;
 }
 

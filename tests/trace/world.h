@@ -62,6 +62,8 @@ bool world_until(struct world *world, const char *text);
 
 /* All disks are equally fast: what is due on each is synced before the next frame. */
 void world_sync_together(struct world *world);
+/* From now on, each sync of that node's disk takes so long. */
+void world_slow_disk(struct world *world, unsigned node, uint64_t sync_ms);
 
 /* Until then, from now, nothing that is sent reaches the node; then all of it does. */
 void world_lag(struct world *world, unsigned node, uint64_t for_ms);

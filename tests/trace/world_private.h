@@ -32,6 +32,8 @@ struct machine {
 	bool silent; /* its agent tells nothing by itself */
 	bool spoiled; /* its core's state was tampered with */
 	uint64_t lags_ms;    /* what is sent reaches it then; 0: as the others */
+	uint64_t sync_ms;    /* how long its disk takes for a sync */
+	uint64_t synced_ms;  /* when the present sync ends; 0: none is under way */
 	struct flight *held; /* of that */
 	size_t held_n;
 	unsigned boots, starts;

@@ -63,7 +63,9 @@ static Wire__AgentReply__Code check_result(const struct vm_context *context,
 					 state_at(core->state, WIRE__TABLE__TABLE_NODE, i), room,
 					 sizeof(room)))
 			return WIRE__AGENT_REPLY__CODE__OK;
-	return WIRE__AGENT_REPLY__CODE__UNFIT;
+	/* A member that is about to be READY may have that network. */
+	return core_awaits_members(core) ? WIRE__AGENT_REPLY__CODE__REFUSED
+					 : WIRE__AGENT_REPLY__CODE__UNFIT;
 }
 
 static char *obstacle_of(const struct vm_context *context, const struct exec_done *done,
