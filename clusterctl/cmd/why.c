@@ -227,32 +227,41 @@ static int why_print_node(const struct judged *judged, const struct explain_node
 	return EXIT_OK;
 }
 
-/* NULL: the question is about a file or about no migration, or the daemon does not answer it. */
-static json_t *why_ask_balancer(struct ctl *ctl, const struct judged *judged, uint32_t node)
+static bool concerns_balancer(const struct ctl *ctl, const struct judged *judged, uint32_t node)
 {
-	struct ctl_error error = { 0 };
+	return !cli_value(ctl->call, "snapshot") && judged->on && !(judged->on & plan_bit(node));
+}
+
+/* NULL: the obstacles are not known. */
+static json_t *why_ask_balancer(struct ctl *ctl, const struct judged *judged, uint32_t node,
+				struct ctl_error *ret_error)
+{
 	json_auto_t *balance = NULL;
 
-	if (cli_value(ctl->call, "snapshot") || !judged->on || (judged->on & plan_bit(node)))
-		return NULL;
-	if (!ctl_ask_object(ctl, json_pack("{s:s, s:s, s:s, s:b}", "do", "balance", "name",
+	if (!concerns_balancer(ctl, judged, node))
+		return json_array();
+	if (!ctl_ask_object(ctl, json_pack("{s:s, s:s, s:s}", "do", "balance", "name",
 					   judged->snapshot->vm_names[judged->vm], "node",
-					   judged->snapshot->node_names[node], "whole", true),
-			    &balance, &error))
-		ctl_error_free(&error);
+					   judged->snapshot->node_names[node]),
+			    &balance, ret_error))
+		return NULL;
 	return json_incref(json_object_get(balance, "obstacles"));
 }
 
 static void why_print_balancer(struct ctl *ctl, const struct judged *judged, uint32_t node)
 {
-	json_auto_t *obstacles = why_ask_balancer(ctl, judged, node);
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *obstacles = why_ask_balancer(ctl, judged, node, &error);
+	_cleanup_(freep) char *why = table_clean(error.text ?: "the daemon does not tell");
 	const json_t *obstacle;
 	size_t i;
 
-	if (json_array_size(obstacles))
+	if (!obstacles)
+		printf("It is not known whether the balancer is held back: %s\n", why);
+	else if (json_array_size(obstacles))
 		printf("The balancer is held back from migrating %s to %s:\n",
 		       judged->snapshot->vm_names[judged->vm], judged->snapshot->node_names[node]);
-	else if (obstacles)
+	else if (concerns_balancer(ctl, judged, node))
 		printf("No pause, hold or probation applies. To see what the balancer plans, run "
 		       "clusterctl balance status\n");
 	json_array_foreach(obstacles, i, obstacle) {
@@ -285,7 +294,8 @@ int cmd_why_not(struct ctl *ctl, const struct cli_call *call)
 		json_t *answer = json_array_get(json_object_get(json, "nodes"), i);
 
 		json_object_set_new(answer, "balancer",
-				    why_ask_balancer(ctl, &judged, node) ?: json_array());
+				    why_ask_balancer(ctl, &judged, node, &error) ?: json_null());
+		ctl_error_free(&error);
 		exit = ctl_print_json(json_incref(answer));
 		json_decref(json);
 	} else {

@@ -314,7 +314,10 @@ static void test_why_not_balanced(void)
 		  .out = "\"balancer\": [\n    \"x\"" },
 		{ .line = "why-not a n2",
 		  .script = { LIVE_CLUSTER, RECORD, BALANCER(NO("bad-request", "an old daemon")) },
-		  .out = "Nothing prevents", .not_out = "balancer" },
+		  .out = "not known whether the balancer is held back: an old daemon" },
+		{ .line = "why-not a n2 --json",
+		  .script = { LIVE_CLUSTER, BALANCER(NO("not-ready", "no cluster")) },
+		  .out = "\"balancer\": null" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
