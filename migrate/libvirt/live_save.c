@@ -112,19 +112,25 @@ static void flush_draft(struct pacer *pacer)
 					    mib_s > SLOWEST_MIB_S ? mib_s : SLOWEST_MIB_S, 0);
 }
 
-/* QEMU's pass over the memory, from 1; 0: no snapshot is being written. */
-static unsigned long long current_pass(virDomainPtr domain)
+/* Returns QEMU's pass over the memory, from 1; 0: no snapshot is being written. */
+static unsigned long long note_progress(struct live_save *save, virDomainPtr domain)
 {
 	virTypedParameterPtr params = NULL;
-	unsigned long long pass = 0;
+	unsigned long long pass = 0, total = 0, rest = 0;
 	int n = 0, type, operation = 0;
 
 	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
 		return 0;
 	virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
 	virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_ITERATION, &pass);
+	virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_TOTAL, &total);
+	virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_REMAINING, &rest);
 	virTypedParamsFree(params, n);
-	return operation == VIR_DOMAIN_JOB_OPERATION_SNAPSHOT ? pass : 0;
+	if (operation != VIR_DOMAIN_JOB_OPERATION_SNAPSHOT)
+		return 0;
+	if (pass && rest < total)
+		save->written_percent = pass > 1 ? 100 : (unsigned)((total - rest) * 100 / total);
+	return pass;
 }
 
 /* The space that was free at the start is not reserved: other nodes may be saving, too. */
@@ -158,7 +164,7 @@ static void pause_for_rest(struct pacer *pacer)
 /* The guest runs for one pass only: the destination reads every further one during the pause. */
 static void pace_once(struct pacer *pacer)
 {
-	unsigned long long pass = current_pass(pacer->domain);
+	unsigned long long pass = note_progress(pacer->save, pacer->domain);
 
 	if (!pass)
 		return;
@@ -269,13 +275,24 @@ bool live_save_has_paused(const struct live_save *save, virDomainPtr domain)
 	       (reason == VIR_DOMAIN_PAUSED_SNAPSHOT && save->has_suspended);
 }
 
+bool live_save_leaves_time(const struct live_save *save, uint64_t now_ms)
+{
+	uint64_t spent_ms = now_ms - save->begun_ms;
+	uint64_t left_ms = save->due_ms > now_ms ? save->due_ms - now_ms : 0;
+
+	/* A short attempt tells little about the speed, and leaves nearly all of the time. */
+	if (!save->due_ms || spent_ms < left_ms / 10)
+		return true;
+	return spent_ms * 100 < left_ms * save->written_percent;
+}
+
 bool live_save_recover(const struct live_save *save, virDomainPtr domain, uint64_t free_bytes)
 {
 	uint64_t memory = (uint64_t)virDomainGetMaxMemory(domain) << 10;
 	virDomainJobInfo job;
 
 	/* The guest must not be paused for a save that will run out of time. */
-	if (save->due_ms && clock_ms() + (clock_ms() - save->begun_ms) > save->due_ms)
+	if (!live_save_leaves_time(save, clock_ms()))
 		return false;
 	if (!save->has_broken || !memory ||
 	    free_bytes < memory + memory / 128 + ((uint64_t)RESERVE_MIB << 20) ||
@@ -370,5 +387,6 @@ enum live_save_result live_save_run(struct live_save *save, virDomainPtr domain,
 	virDomainFree(pacer.domain);
 	if (result != LIVE_SAVE_DONE)
 		return result;
+	save->written_percent = 100;
 	return finish_draft(save, domain, draft, next_xml, ret_error);
 }

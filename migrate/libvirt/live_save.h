@@ -33,6 +33,7 @@ struct live_save {
 	uint64_t due_ms;		     /* by clock_ms(); 0: there is no deadline */
 
 	uint64_t begun_ms;
+	unsigned written_percent; /* of the first pass over the memory */
 	bool has_suspended; /* the guest was running until the save paused it */
 	bool has_broken;    /* the draft has failed, but not for lack of space or by an abort */
 };
@@ -51,6 +52,9 @@ bool live_save_is_undisturbed(const struct live_save *save, virDomainPtr domain)
 
 /* Whether the save has paused the guest, and not a panic, a disk or another tool. */
 bool live_save_has_paused(const struct live_save *save, virDomainPtr domain);
+
+/* Whether a whole save would still end in time, at the speed of this attempt. */
+bool live_save_leaves_time(const struct live_save *save, uint64_t now_ms);
 
 /*
  * After a failure, when its files are gone for good: prepares the guest for an ordinary save. False

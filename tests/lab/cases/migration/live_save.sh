@@ -19,6 +19,13 @@ is_limited() { lab exec "$from" grep -E '^Max file size +[0-9]' "/proc/$writer/l
 has_no_job() { [[ $(lab exec "$from" virsh domjobinfo $name) == *None* ]]; }
 has_stopped() { ! lab exec "$from" sh -c "grep OFDLCK.*101 /proc/$qemu/fdinfo/*"; }
 
+# Stops the next process that libvirt starts to write a file, and prints its pid.
+catch_writer() { # COMMAND [EARLIER WRITER]
+	lab exec "$from" timeout 60 nice -n -20 sh -ec "$1 >&2 &
+		until pid=\$(pgrep -n -P $libvirtd libvirt_iohelpe) && [ \$pid != '${2:-}' ]; do sleep 0.01; done
+		kill -STOP \$pid; echo \$pid"
+}
+
 # Starts a migration, and holds it in its first pass.
 hold_writer() {
 	until_true "all are up" all_up
@@ -27,8 +34,7 @@ hold_writer() {
 	qemu=$(qemu_pids "$from" $name)
 	libvirtd=$(lab exec "$from" cat /run/lab/libvirtd.pid)
 	agent=$(lab exec "$from" pgrep -f '^[^ ]*clusterd-agent-vm')
-	writer=$(lab exec "$from" timeout 60 nice -n -20 sh -ec "clusterctl vm migrate $name $to --quick --no-wait >&2 &
-		until pid=\$(pgrep -P $libvirtd libvirt_iohelpe); do sleep 0.01; done; kill -STOP \$pid; echo \$pid")
+	writer=$(catch_writer "clusterctl vm migrate $name $to --quick --no-wait")
 	until_true "the size of the file is limited" is_limited
 	op=$(vm_of $name 'd["op"]')
 }
@@ -73,6 +79,25 @@ break_writer() {
 hold_writer
 break_writer
 goes_on "$to"
+
+for victim in agent libvirtd; do
+	note "$victim dies between the broken save and the ordinary one"
+	hold_writer
+	signal STOP "$agent"
+	break_writer
+	until_true "libvirt has given up" has_no_job
+	signal KILL "${!victim}"
+	[[ $victim == agent ]] || signal CONT "$agent"
+	goes_on
+
+	note "$victim dies during the ordinary save"
+	hold_writer
+	lab exec "$from" prlimit --pid "$writer" --fsize=1000000
+	writer=$(catch_writer "kill -CONT $writer" "$writer")
+	signal KILL "${!victim}"
+	signal CONT "$writer" || true
+	goes_on
+done
 
 note "none follows if another tool has paused the guest"
 hold_writer

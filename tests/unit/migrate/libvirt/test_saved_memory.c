@@ -160,6 +160,27 @@ static void test_missed_writes(void)
 	CU_ASSERT(MAY_MISS(NULL, 0, ""));
 }
 
+static bool leaves_time(uint64_t allowed_s, uint64_t spent_s, unsigned written_percent)
+{
+	const struct live_save save = { .begun_ms = 7000,
+					.due_ms = allowed_s ? 7000 + allowed_s * 1000 : 0,
+					.written_percent = written_percent };
+
+	return live_save_leaves_time(&save, save.begun_ms + spent_s * 1000);
+}
+
+static void test_time_for_fallback(void)
+{
+	CU_ASSERT(leaves_time(1000, 5, 0));
+	CU_ASSERT(leaves_time(1000, 300, 50));
+	CU_ASSERT(leaves_time(1000, 490, 100));
+	CU_ASSERT(leaves_time(0, 9000, 1));
+	CU_ASSERT_FALSE(leaves_time(1000, 300, 40));
+	CU_ASSERT_FALSE(leaves_time(1000, 100, 0));
+	CU_ASSERT_FALSE(leaves_time(1000, 510, 100));
+	CU_ASSERT_FALSE(leaves_time(1000, 1001, 100));
+}
+
 UNIT_MAIN("migrate/libvirt/saved_memory", { "paths", test_paths }, { "look", test_look },
 	  { "drop", test_drop }, { "lost_libvirt", test_lost_libvirt },
-	  { "missed_writes", test_missed_writes })
+	  { "missed_writes", test_missed_writes }, { "time_for_fallback", test_time_for_fallback })
