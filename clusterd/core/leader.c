@@ -73,22 +73,10 @@ void leader_rest(struct core *core)
 	reconcile_queue_rest(core, RECONCILER_LEADER);
 }
 
-static void leader_run_tasks(struct core *core, struct update *update)
+static void run_planned_work(struct core *core, const Wire__Halt *halt, struct update *update)
 {
-	const Wire__Halt *halt = state_cluster(core->state)->halt;
-	struct leader *leader = core->leader;
 	uint64_t next_ms;
 
-	if (leader->epoch != core->standing.epoch)
-		forget_proposals(leader);
-	leader->epoch = core->standing.epoch;
-	watch_nodes(core);
-	/* An uplink may have come and gone while nobody looked here. */
-	if (!leader->watching || halt)
-		idmap_free(&leader->outages, free);
-	leader->watching = true;
-	leader_disarm(core, update);
-	leader_vms(core, update);
 	if (halt && !halt->over)
 		leader_stop(core, update);
 	/* After its deadline, one slow VM must not keep all nodes from going down. */
@@ -103,9 +91,31 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	leader_maintenance(core, update);
 	leader_moves(core, update);
 	leader_backups(core, update);
+}
+
+static void leader_run_tasks(struct core *core, struct update *update)
+{
+	const Wire__Halt *halt = state_cluster(core->state)->halt;
+	struct leader *leader = core->leader;
+
+	if (leader->epoch != core->standing.epoch)
+		forget_proposals(leader);
+	leader->epoch = core->standing.epoch;
+	watch_nodes(core);
+	/* An uplink may have come and gone while nobody looked here. */
+	if (!leader->watching || halt)
+		idmap_free(&leader->outages, free);
+	leader->watching = true;
+	leader_disarm(core, update);
+	leader_vms(core, update);
+	if (!core_awaits_members(core))
+		run_planned_work(core, halt, update);
 	/* These come last, for VMs that are to start ask for newer proofs. */
 	reconcile_nodes(core, update);
 	leader_volumes(core, update);
+	/* Only fencing, by devices and on volumes, does not wait for slow members. */
+	if (core_awaits_members(core))
+		return;
 	leader_tests(core, update);
 	leader_voters(core, update);
 	leader_leaving(core, update);
@@ -117,7 +127,7 @@ void leader_run(struct core *core, struct update *update)
 	bool leading = core->standing.open && core->standing.ready &&
 		       core->standing.leader == core->node && state_cluster(core->state);
 
-	if (!leading || core_awaits_members(core)) {
+	if (!leading) {
 		leader_rest(core);
 	} else if (reconcile_queue_begin(core, RECONCILER_LEADER, update)) {
 		leader_run_tasks(core, update);

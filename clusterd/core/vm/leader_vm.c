@@ -408,7 +408,8 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		starts.avoided[starts.n] = nodes_to_avoid(core, vm);
 		starts.stays[starts.n++] = leader_drain_target(core, vm) ?: stay_on(core, vm);
 	}
-	place_if_due(core, &starts, update);
+	if (!core_awaits_members(core))
+		place_if_due(core, &starts, update);
 	free(starts.vms);
 	free(starts.avoided);
 	free(starts.stays);
@@ -449,7 +450,7 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	uint32_t node;
 
 	if (vm->n_maybe || state_cluster(core->state)->halt || !looked_for(core, vm, update) ||
-	    is_held_by_site(core, vm))
+	    is_held_by_site(core, vm) || core_awaits_members(core))
 		return;
 	for (size_t i = 0; i < 2; i++) {
 		if (!first[i] || (vm->tried_nodes & vm_phase_bit(first[i])))
