@@ -247,6 +247,16 @@ static void tell_opened_disks(struct agent *agent, struct guest *guest, const Wi
 		guest_send_news(agent, news);
 }
 
+/* After a restart of libvirtd, a complete copy may look like any guest that a user has paused. */
+static bool may_be_arriving(const struct guest *guest)
+{
+	const struct domain_state *last = &guest->last;
+
+	return last->state == DOMAIN_STATE_INCOMING || last->state == DOMAIN_STATE_COMPLETE ||
+	       (last->state == DOMAIN_STATE_PAUSED && !last->job &&
+		strcmp(last->reason, "user") == 0 && guest->ran_id != last->libvirt_id);
+}
+
 /*
  * The node can die as soon as it owns a guest that has arrived, and one that stays paused has no
  * report of its hardware. As a rule this is done while the memory is copied, outside of the pause.
@@ -260,9 +270,8 @@ static void note_arriving_disks(struct agent *agent, struct guest *guest,
 	char why[DOMAIN_WHY_SIZE];
 	virConnectPtr conn;
 
-	if ((guest->last.state != DOMAIN_STATE_INCOMING &&
-	     guest->last.state != DOMAIN_STATE_COMPLETE) ||
-	    guest->arrival_noted || agent_connect(agent, link, &conn, why) < 0 ||
+	if (!may_be_arriving(guest) || guest->arrival_noted ||
+	    agent_connect(agent, link, &conn, why) < 0 ||
 	    connection_domain(conn, guest->uuid, &domain) < 0)
 		return;
 	xml = virDomainGetXMLDesc(domain, 0);

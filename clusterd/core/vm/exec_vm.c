@@ -601,6 +601,17 @@ static void copying_source(struct vm_context *context)
 		exec_ask_migrate(context);
 }
 
+/*
+ * A libvirtd that has restarted no longer tells that the paused guest has arrived, and the agent
+ * may not have seen it come. The source's hand-over proves it all the same.
+ */
+static bool copy_is_complete(const struct vm_context *context)
+{
+	return domain_is(context, STATE(COMPLETE)) ||
+	       (!context->vm->owner && domain_is(context, STATE(PAUSED)) &&
+		has_reason(context, "user") && !context->local->job);
+}
+
 static void copying_destination(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
@@ -609,7 +620,7 @@ static void copying_destination(struct vm_context *context)
 		ask_once(context, SLOT_SIDE, ASK_KILL);
 		return;
 	}
-	if (domain_is(context, STATE(COMPLETE)) &&
+	if (copy_is_complete(context) &&
 	    (local->opened == DISKS_SAME ||
 	     !domain_needs_disk_identity(context->vm->live ?: context->vm->essence))) {
 		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");

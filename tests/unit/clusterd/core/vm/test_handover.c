@@ -281,6 +281,23 @@ static void test_last_copy_ends(void)
 	}
 }
 
+/* A restarted libvirtd no longer tells that the copy has arrived. Only the source's word does. */
+static void test_arrival_forgotten(void)
+{
+	struct world *world = moved_to(PHASE(COPYING));
+
+	world_pause_by_hand(world, 2, "web1");
+	world_story(world);
+	world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
+	expect_moved(world, "n1: web1 ends\nn2: web1 runs\n");
+
+	world = moved_to(PHASE(COPYING));
+	world_pause_by_hand(world, 2, "web1");
+	world_story(world);
+	world_copy_ends(world, "web1", 1, CAUSE(CRASHED));
+	expect_given_up(world, false, "n1: web1 ends\nn2: web1 killed\nn1: web1 starts\n");
+}
+
 UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "source_boots", test_source_boots }, { "guest_ends", test_guest_ends },
 	  { "libvirt_ends_it", test_libvirt_ends_it }, { "agent_forgets", test_agent_forgets },
@@ -288,4 +305,5 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "libvirtd_was_faster", test_libvirtd_was_faster },
 	  { "libvirtd_hangs", test_libvirtd_hangs },
 	  { "destination_is_late", test_destination_is_late },
+	  { "arrival_forgotten", test_arrival_forgotten },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })
