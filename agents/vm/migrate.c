@@ -771,6 +771,20 @@ void vm_do_hand_over(struct request *request, struct libvirt_connection *link)
 	guest_queue_look(request->agent, request->guest, (struct guest_look){ 0 });
 }
 
+/* A migration of this agent has a watcher of its own. The lock keeps the brief stop unreported. */
+static void watch_stray_cancel(struct agent *agent, struct guest *guest, virConnectPtr conn)
+{
+	bool is_ours;
+
+	pthread_mutex_lock(&agent->lock);
+	is_ours = guest->jobs > 0;
+	pthread_mutex_unlock(&agent->lock);
+	if (is_ours || guest_lock(guest, VM_LOOK_MS) < 0)
+		return;
+	missed_cancel_watch(&guest->missed, conn, guest->uuid);
+	guest_unlock(guest);
+}
+
 void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 {
 	virConnectPtr conn = connect_or_finish(request, link);
@@ -785,10 +799,12 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 	if (!is_overtaken)
 		atomic_store(&request->guest->cancel, true);
 	pthread_mutex_unlock(&request->agent->lock);
-	if (is_overtaken)
+	if (is_overtaken) {
 		outcome_set(&outcome, OUTCOME_OK, "the job has already ended");
-	else
+	} else {
 		migrate_abort(conn, request->guest->uuid, &outcome);
+		watch_stray_cancel(request->agent, request->guest, conn);
+	}
 	migrate_request_finish(request, link, &outcome);
 }
 

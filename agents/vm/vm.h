@@ -130,6 +130,7 @@ struct guest {
 	bool copy_lost; /* it went while its memory was arriving */
 	int torn_id;    /* of one that stood still after a live move failed, and has since */
 	struct stuck_cancel stuck;
+	struct missed_cancel missed;
 	bool stream_attended; /* in this life; see migrate/libvirt/postcopy_stream.h */
 	bool arrival_noted;   /* in this life; see disk_identity.h */
 	bool live_told;

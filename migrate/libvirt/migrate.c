@@ -78,6 +78,7 @@ struct watcher {
 	uint64_t disk_rate, disk_rate_done, disk_rate_ms; /* and when that was last computed */
 	struct copy_sockets sockets;
 	struct stuck_cancel stuck;
+	struct missed_cancel missed;
 
 	uint64_t begun_ms, told_ms;
 	bool held;
@@ -550,6 +551,7 @@ static void watch_once(struct watcher *w)
 		if (!w->sees_backup)
 			virDomainAbortJob(w->domain);
 		w->aborted_ms = now_ms;
+		missed_cancel_watch(&w->missed, conn, w->move->uuid);
 	}
 	w->stuck.is_aborted = w->aborted != ABORT_NONE && !w->sees_backup;
 	stuck_cancel_watch(&w->stuck, conn, w->move->uuid);

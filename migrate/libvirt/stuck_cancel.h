@@ -6,6 +6,9 @@
  * cancel in between does not end that wait, and libvirt waits for the cancel. QMP's
  * migrate-continue for the state "cancelling" ends both, and the guest runs on here. The
  * destination lacks the state of the devices, and in any other state QEMU refuses the command.
+ *
+ * A missed cancel comes a moment later. QEMU ends the migration and resumes the guest, but libvirt
+ * has seen the switch, and waits for ever for the guest to stop. A brief stop ends its job.
  */
 #ifndef MIGRATE_LIBVIRT_STUCK_CANCEL_H
 #define MIGRATE_LIBVIRT_STUCK_CANCEL_H
@@ -27,5 +30,13 @@ struct stuck_cancel {
  * the last memory.
  */
 void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const char *uuid);
+
+/* All zero at first. */
+struct missed_cancel {
+	uint64_t aborted_ms, due_ms, wait_ms;
+};
+
+/* Call it after each abort of a migration. It acts only when they have been in vain for seconds. */
+void missed_cancel_watch(struct missed_cancel *watch, virConnectPtr conn, const char *uuid);
 
 #endif
