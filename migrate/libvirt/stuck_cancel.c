@@ -96,15 +96,14 @@ static void stop_briefly(virDomainPtr domain, const char *uuid)
 {
 	if (!qemu_answers_with(domain, "stop", "\"return\""))
 		return;
+	fprintf(stderr, "migration of=%s has missed its cancel; pausing the guest\n", uuid);
 	for (unsigned ms = 0; ms < STOP_MS && domain_has_state(domain, VIR_DOMAIN_PAUSED);
 	     ms += STOP_LOOK_MS)
 		clock_sleep(STOP_LOOK_MS);
 	/* After a panic or a disk error, QEMU's status has another name. */
 	if (qemu_answers_with(domain, "query-status", "\"status\":\"paused\"") &&
-	    qemu_has_cancelled(domain))
-		qemu_answers_with(domain, "cont", "");
-	fprintf(stderr, "migration of=%s did not end when cancelled; paused the guest briefly\n",
-		uuid);
+	    qemu_has_cancelled(domain) && !qemu_answers_with(domain, "cont", "\"return\""))
+		fprintf(stderr, "migration of=%s could not resume its guest\n", uuid);
 }
 
 void missed_cancel_watch(struct missed_cancel *watch, virConnectPtr conn, const char *uuid)
@@ -119,11 +118,12 @@ void missed_cancel_watch(struct missed_cancel *watch, virConnectPtr conn, const 
 	watch->aborted_ms = now_ms;
 	if (now_ms < watch->due_ms)
 		return;
-	/* A job that is slow for another reason must not cost its guest many pauses. */
-	watch->wait_ms *= 2;
-	watch->due_ms = now_ms + watch->wait_ms;
 	if (connection_domain(conn, uuid, &domain) == 0 &&
 	    domain_has_state(domain, VIR_DOMAIN_RUNNING) && has_outgoing_job(domain) &&
-	    qemu_has_cancelled(domain))
+	    qemu_has_cancelled(domain)) {
 		stop_briefly(domain, uuid);
+		/* A job that is slow for another reason must not cost its guest many pauses. */
+		watch->wait_ms *= 2;
+	}
+	watch->due_ms = now_ms + watch->wait_ms;
 }

@@ -831,7 +831,8 @@ static void do_cancel(struct host *host, struct waiting *waiting)
 			break;
 		}
 	}
-	answer(host, waiting, CODE(OK), "");
+	answer(host, waiting,
+	       exists(find(host, waiting->request->domain->vm)) ? CODE(OK) : CODE(ABSENT), "");
 }
 
 static void do_hand_over(struct host *host, struct waiting *waiting)

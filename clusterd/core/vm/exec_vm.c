@@ -29,6 +29,8 @@
 
 /* A destination whose source has handed over is given so long to turn out complete. */
 enum { COMPLETE_GRACE_MS = 10000 };
+/* After that, a copy that exists is looked at so many times, a second apart, and then ended. */
+enum { COMPLETE_LOOKS = 60 };
 /* A source may report its handover so long after its guest is gone. */
 enum { WORD_GRACE_MS = 2000 };
 /* A move that fails within the first second is tried again, twice. */
@@ -603,13 +605,34 @@ static void copying_source(struct vm_context *context)
 
 /*
  * A libvirtd that has restarted no longer tells that the paused guest has arrived, and the agent
- * may not have seen it come. The source's hand-over proves it all the same.
+ * may not have seen it come. After the source's hand-over it can be nothing but the copy, to
+ * which libvirt gives this reason only when it is complete.
  */
 static bool copy_is_complete(const struct vm_context *context)
 {
 	return domain_is(context, STATE(COMPLETE)) ||
 	       (!context->vm->owner && domain_is(context, STATE(PAUSED)) &&
 		has_reason(context, "user") && !context->local->job);
+}
+
+/*
+ * The guest's memory is nowhere else, and the last news may be old. A cancel does nothing to a copy
+ * that arrives, but makes the agent look, and its answer tells whether the copy exists.
+ */
+static void doubt_last_copy(struct vm_context *context)
+{
+	const struct exec_done *done = exec_done(context, ASK_CANCEL);
+	Wire__AgentReply__Code code = done ? done->code : WIRE__AGENT_REPLY__CODE__TIMEOUT;
+	bool is_hopeless = context->local->alone_looks >= COMPLETE_LOOKS;
+
+	if (is_absent(context) && (is_hopeless || code == WIRE__AGENT_REPLY__CODE__ABSENT)) {
+		exec_report_absent(context, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
+	} else if (is_hopeless) {
+		ask_once(context, SLOT_SIDE, ASK_KILL);
+	} else if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_CANCEL)) {
+		context->local->alone_looks += code != WIRE__AGENT_REPLY__CODE__TIMEOUT;
+		exec_ask_simple(context, SLOT_SIDE, ASK_CANCEL);
+	}
 }
 
 static void copying_destination(struct vm_context *context)
@@ -631,18 +654,14 @@ static void copying_destination(struct vm_context *context)
 	if (local->alone_generation != context->vm->generation) {
 		local->alone_generation = context->vm->generation;
 		local->alone_ms = context->core->now_ms;
+		local->alone_looks = 0;
 	}
-	/*
-	 * The source hands over only a complete copy. By the end of the grace the agent has
-	 * reported one, or there will be none.
-	 */
+	/* The source hands over only a complete copy, which the agent is about to report. */
 	if (context->core->now_ms < local->alone_ms + COMPLETE_GRACE_MS &&
 	    !(is_absent(context) && local->cause == CAUSE(INCOMING_LOST)))
 		update_wake(context->update, local->alone_ms + COMPLETE_GRACE_MS);
-	else if (is_absent(context))
-		exec_report_absent(context, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
 	else
-		ask_once(context, SLOT_SIDE, ASK_KILL);
+		doubt_last_copy(context);
 }
 
 static void phase_copying(struct vm_context *context)

@@ -213,7 +213,7 @@ void job_cancel(struct host *host, struct job *job)
 		other->cancelled = true;
 	if (other && other->is_long && other->step == 1)
 		job_again(host, other, 100000);
-	job_done(host, job, CODE(OK), "");
+	job_done(host, job, guest_is_here(guest) ? CODE(OK) : CODE(ABSENT), "");
 }
 
 /* ---------------------------------------------------------------- by way of a file */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "messages/vm.h"
-#include "tests/trace/world.h"
+#include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
@@ -214,7 +214,7 @@ static void test_libvirtd_hangs(void)
 }
 
 /* The source is gone in the right way before the destination's agent has reported the copy. */
-static void test_destination_is_late(void)
+static struct world *handed_over_unseen(void)
 {
 	struct world *world = world_new(3);
 
@@ -230,9 +230,39 @@ static void test_destination_is_late(void)
 	CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->owner, 0);
 	world_story(world);
+	return world;
+}
+
+static void test_destination_is_late(void)
+{
+	struct world *world = handed_over_unseen();
+
 	world_silence_agent(world, 2, false);
 	world_kill_agent(world, 2);
 	expect_moved(world, "n2: web1 runs\n");
+
+	/* That the agent has said nothing for long does not mean that there is no copy. */
+	world = handed_over_unseen();
+	world_settle(world, 30000);
+	world_silence_agent(world, 2, false);
+	world_kill_agent(world, 2);
+	expect_moved(world, "n2: web1 runs\n");
+}
+
+/* A copy that never turns out complete must not keep the VM from its restart for ever. */
+static void test_copy_stays_unfit(void)
+{
+	struct world *world = moved_to(PHASE(COPYING));
+
+	world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
+	host_fill(world->machines[2].host, world_vm(world, "web1")->id, true);
+	world_story(world);
+	world_start_daemon(world, 2);
+	world_settle(world, 30000);
+	TRACE_EXPECT(world, "");
+	world_settle(world, 60000);
+	TRACE_EXPECT(world, "n2: web1 killed\nn1: web1 starts\n");
+	world_free(world);
 }
 
 /* The copy ends before its node has reported it, and the source is gone: nothing is left. */
@@ -306,4 +336,5 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "libvirtd_hangs", test_libvirtd_hangs },
 	  { "destination_is_late", test_destination_is_late },
 	  { "arrival_forgotten", test_arrival_forgotten },
+	  { "copy_stays_unfit", test_copy_stays_unfit },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })
