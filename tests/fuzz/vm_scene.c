@@ -616,6 +616,10 @@ void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const ch
 {
 }
 
+void missed_cancel_watch(struct missed_cancel *watch, virConnectPtr conn, const char *uuid)
+{
+}
+
 int write_lock_is_held(pid_t pid)
 {
 	return (int)fuzz_below(&scene.script, 2);
