@@ -147,7 +147,7 @@ await steps({
     await ui.audit("insert-cd");
     await ui.confirm("Insert CD");
     await ui.sees("At its next start");
-    assert.equal(await ui.body.getByText(/next start/).count(), 1);
+    await until("the edit is announced once", async () => await ui.body.getByText(/next start/).count() === 1);
     await ui.audit("pending");
     await ui.go("vms/db1/snapshots");
     await ui.act("Take snapshot");
