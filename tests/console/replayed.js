@@ -15,7 +15,8 @@ const range = (n, make) => Array.from({ length: n }, (_, i) => make(i));
 
 send(real);
 const pulse = setInterval(() => send([]), 5000);
-const ui = await open(await serve("n1", "root", { CONSOLE_REPLAY: file }));
+const server = await serve("n1", "root", { CONSOLE_REPLAY: file });
+const ui = await open(server);
 const plans = () => ui.sent.filter(text => text.includes('["balance","--plan"]')).length;
 
 async function timed(what, changes, selector) {
@@ -34,6 +35,24 @@ await steps({
   async "without noVNC, the page names the package"() {
     await ui.go("vms/web1/screen");
     await ui.sees("need the package novnc");
+  },
+
+  async "an open menu stays open when its table gets another column"() {
+    // attach() takes over the drawing, so this needs a page of its own.
+    const other = await open(server);
+    assert(await other.body.evaluate(async body => {
+      const [{ attach, redraw }, { menu, table }] =
+        await Promise.all(["dom", "parts"].map(name => import(new URL(`lib/${name}.js`, document.baseURI))));
+      const node = body.appendChild(document.createElement("div"));
+      const late = {};
+      attach(node, () => table([{ id: 1 }], { ...late, Actions: () => menu("Change") }));
+      node.querySelector("details").open = true;
+      late.Size = () => "1 MiB";
+      redraw();
+      while (!node.textContent.includes("1 MiB")) await new Promise(resolve => setTimeout(resolve));
+      return node.querySelector("details").open;
+    }));
+    await other.page.close();
   },
 
   async "a wrong address is explained"() {

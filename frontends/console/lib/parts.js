@@ -60,7 +60,8 @@ export function table(items, columns, empty = "None.", head = title => title) {
   const keyOf = item => item.id ?? item.name;
   return h("table", h("thead", h("tr", cells.map(([title]) => h("th", title === "Actions" ? h("span.unseen", title) : head(title))))),
     h("tbody", items.map(item => h("tr", { key: keyOf(item) }, cells.map(([title, cell]) =>
-      title === "Actions" ? h("td", h("div.row.end", cell(item))) : h("td", { "data-title": title }, cell(item)))))));
+      title === "Actions" ? h("td", { key: title }, h("div.row.end", cell(item)))
+        : h("td", { key: title, "data-title": title }, cell(item)))))));
 }
 
 /** Facts without a value are left out. */
