@@ -79,7 +79,7 @@ lab exec n1 sh -c 'cat >/run/held-libvirtd && chmod 0755 /run/held-libvirtd' <<-
 	#!/bin/sh
 	LD_PRELOAD=/clusterstorage/held_libvirt.so exec /run/real/libvirtd "$@"
 END
-done_ lab exec n1 sh -ec 'rm -rf /run/switch-held; umount /usr/bin/qemu-system-x86_64
+done_ lab exec n1 sh -ec 'rm -df /run/switch-held; umount /usr/bin/qemu-system-x86_64
 	install -D /usr/sbin/libvirtd /run/real/libvirtd; mount --bind /run/held-libvirtd /usr/sbin/libvirtd'
 lab service n1 restart libvirtd
 until_true "libvirtd can be held" is_held_libvirt
