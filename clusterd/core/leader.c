@@ -113,7 +113,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	/* These come last, for VMs that are to start ask for newer proofs. */
 	reconcile_nodes(core, update);
 	leader_volumes(core, update);
-	/* Only fencing, by devices and on volumes, does not wait for slow members. */
+	/* Nodes and volumes do not wait for slow members, because that would delay fencing. */
 	if (core_awaits_members(core))
 		return;
 	leader_tests(core, update);

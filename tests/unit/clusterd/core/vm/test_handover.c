@@ -241,7 +241,7 @@ static void test_destination_is_late(void)
 	world_kill_agent(world, 2);
 	expect_moved(world, "n2: web1 runs\n");
 
-	/* That the agent has said nothing for long does not mean that there is no copy. */
+	/* The copy may exist although the agent has been silent for a long time. */
 	world = handed_over_unseen();
 	world_settle(world, 30000);
 	world_silence_agent(world, 2, false);
