@@ -219,8 +219,7 @@ static void look_at_next(struct overview *overview, const struct view_source *vi
 		return;
 	}
 	record = state_at(view->state, table, at);
-	state_packed(view->state, table, at, &overview->next);
-	overview->next++;
+	overview->next = state_id_at(view->state, table, at) + 1;
 	if (overview->stage == AT_NODES)
 		look_at_node(overview, view, record);
 	else if (overview->stage == AT_VMS)

@@ -52,7 +52,7 @@ static void count_operations(struct tally *tally, const struct state *state)
 
 	for (size_t i = state_lower(state, table, tally->last_operation + 1);
 	     i < state_count(state, table); i++) {
-		state_packed(state, table, i, &tally->last_operation);
+		tally->last_operation = state_id_at(state, table, i);
 		idmap_put(&tally->running, tally->last_operation, tally);
 	}
 	for (size_t i = idmap_count(&tally->running); i-- > 0;) {

@@ -154,16 +154,15 @@ static uint64_t next_id(const struct state *state, uint32_t table)
 	uint64_t id = 0;
 
 	if (count)
-		state_packed(state, table, count - 1, &id);
+		id = state_id_at(state, table, count - 1);
 	return id + 1;
 }
 
 static void trim_table(struct apply *apply, uint32_t table, size_t max)
 {
 	while (state_count(apply->state, table) > max) {
-		uint64_t id;
+		uint64_t id = state_id_at(apply->state, table, 0);
 
-		state_packed(apply->state, table, 0, &id);
 		state_del(apply->state, table, id, apply->update);
 	}
 }

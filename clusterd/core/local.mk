@@ -212,6 +212,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/state/state.h \
 	%D%/state/state_private.h \
 	%D%/state/state_read.c \
+	%D%/state/state_row.c \
 	%D%/state/state_snapshot.c \
 	%D%/state/verify.c \
 	%D%/state/verify.h \

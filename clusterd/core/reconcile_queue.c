@@ -187,7 +187,7 @@ static uint64_t *all_vms(const struct state *state, size_t *ret_n)
 	uint64_t *ids = mem_new_array(uint64_t, n);
 
 	for (size_t i = 0; i < n; i++)
-		state_packed(state, WIRE__TABLE__TABLE_VM, i, &ids[i]);
+		ids[i] = state_id_at(state, WIRE__TABLE__TABLE_VM, i);
 	*ret_n = n;
 	return ids;
 }

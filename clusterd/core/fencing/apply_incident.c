@@ -101,7 +101,7 @@ static uint64_t next_id(const struct state *state)
 	uint64_t id = 0;
 
 	if (n)
-		state_packed(state, WIRE__TABLE__TABLE_INCIDENT, n - 1, &id);
+		id = state_id_at(state, WIRE__TABLE__TABLE_INCIDENT, n - 1);
 	return id + 1;
 }
 

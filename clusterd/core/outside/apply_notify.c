@@ -73,7 +73,7 @@ static void open_outbox(struct apply *apply)
 	Wire__Outbox outbox = WIRE__OUTBOX__INIT;
 
 	if (n)
-		state_packed(apply->state, WIRE__TABLE__TABLE_INCIDENT, n - 1, &outbox.incident);
+		outbox.incident = state_id_at(apply->state, WIRE__TABLE__TABLE_INCIDENT, n - 1);
 	outbox.last = apply->index;
 	record.id = OUTSIDE_OUTBOX;
 	record.outbox = &outbox;

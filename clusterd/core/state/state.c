@@ -18,21 +18,6 @@
 
 _Static_assert((size_t)STATE_BYTES_MAX <= SNAP_BYTES_MAX, "a snapshot can carry any state");
 
-void state_row_free(void *value)
-{
-	struct row *row = value;
-
-	wire_free(row->record);
-	free(row);
-}
-
-const void *state_row_record(struct row *row)
-{
-	if (!row->record)
-		row->record = wire_open(row->type, row->packed.data, row->packed.len);
-	return row->record;
-}
-
 /* Keeps a setting as a number, so that readers need not parse it. */
 static void note_setting(struct state *state, uint64_t id)
 {
@@ -45,6 +30,7 @@ struct state *state_new(void)
 {
 	struct state *state = mem_new(struct state);
 
+	state->packed = mem_new(struct buf);
 	for (uint64_t id = 1; id <= SETTINGS; id++)
 		note_setting(state, id);
 	return state;
@@ -62,6 +48,8 @@ void state_free(struct state *state)
 	idmap_free(&state->running, NULL);
 	idmap_free(&state->requests, NULL);
 	state_end(state, false);
+	buf_free(state->packed);
+	free(state->packed);
 	free(state->pasts);
 	free(state->vms);
 	free(state);
@@ -90,13 +78,13 @@ static void note_voters(struct state *state)
 }
 
 /* A record's share in the digest: what tells it apart, and its bytes. */
-static uint64_t row_digest(uint32_t table, uint64_t id, const struct buf *packed)
+static uint64_t row_digest(uint32_t table, uint64_t id, const void *data, size_t size)
 {
 	uint64_t d = digest_start();
 
 	d = digest_add_u64(d, table);
 	d = digest_add_u64(d, id);
-	d = digest_add(d, packed->data, packed->len);
+	d = digest_add(d, data, size);
 	return digest_finish(d);
 }
 
@@ -154,7 +142,7 @@ static void forget_row(struct state *state, uint32_t table, uint64_t id, struct 
 	if (!row)
 		return;
 	state->digest = digest_set_remove(state->digest, row->digest);
-	state->bytes[table] -= row->packed.len;
+	state->bytes[table] -= row->size;
 	state->misfiled -= row->misfiled;
 	note_names(state, table, id, row, name_index_remove);
 	if (table == WIRE__TABLE__TABLE_OPERATION)
@@ -168,7 +156,7 @@ static void add_row(struct state *state, uint32_t table, uint64_t id, struct row
 		    const void *record)
 {
 	state->digest = digest_set_add(state->digest, row->digest);
-	state->bytes[table] += row->packed.len;
+	state->bytes[table] += row->size;
 	state->misfiled += row->misfiled;
 	idmap_put(&state->tables[table], id, row);
 	note_names(state, table, id, row, name_index_add);
@@ -186,14 +174,11 @@ static void add_row(struct state *state, uint32_t table, uint64_t id, struct row
 static void set_row(struct state *state, uint32_t table, uint64_t id,
 		    const ProtobufCMessage *record, const void *data, size_t size)
 {
-	struct row *row = mem_array(1, sizeof(*row) + size + 1);
+	struct row *row = state_row_new(table, data, size);
 
 	/* Its slot stays: to remove it and put it back would move half of the table twice. */
 	forget_row(state, table, id, idmap_get(&state->tables[table], id));
-	row->type = state_table_descriptor(table);
-	row->packed = (struct buf){ .data = row->bytes, .cap = size + 1 };
-	buf_append(&row->packed, data, size);
-	row->digest = row_digest(table, id, &row->packed);
+	row->digest = row_digest(table, id, data, size);
 	row->since = state->snap.number;
 	row->misfiled = id == 0 || state_id_of(record) != id;
 	add_row(state, table, id, row, record);
@@ -225,7 +210,7 @@ static void keep_past(struct state *state, uint32_t table, uint64_t id)
 	past = &state->pasts[state->pasts_n++];
 	*past = (struct undo_entry){ .table = table, .id = id, .was = row != NULL };
 	if (row)
-		buf_append(&past->packed, row->packed.data, row->packed.len);
+		state_row_pack(row, &past->packed);
 }
 
 static void delete_row(struct state *state, uint32_t table, uint64_t id)
@@ -322,8 +307,14 @@ void state_del(struct state *state, uint32_t table, uint64_t id, struct update *
 void *state_open(const struct state *state, uint32_t table, uint64_t id)
 {
 	const struct row *row = table < TABLES ? idmap_get(&state->tables[table], id) : NULL;
+	_cleanup_(buf_free) struct buf packed = { 0 };
 
-	return row ? wire_open(row->type, row->packed.data, row->packed.len) : NULL;
+	if (!row)
+		return NULL;
+	if (!row->gap)
+		return wire_open(row->type, row->bytes, row->size);
+	state_row_pack(row, &packed);
+	return wire_open(row->type, packed.data, packed.len);
 }
 
 struct state_changes state_take_changes(struct state *state)
@@ -358,7 +349,7 @@ static size_t clear_last(struct idmap *rows)
 	size_t bytes;
 
 	row = idmap_at(rows, idmap_count(rows) - 1, &id);
-	bytes = sizeof(*row) + row->packed.len;
+	bytes = sizeof(*row) + row->size;
 	idmap_remove(rows, id);
 	state_row_free(row);
 	return bytes;

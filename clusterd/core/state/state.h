@@ -55,6 +55,7 @@ const Wire__Operation *state_operation(const struct state *state, uint64_t opera
 /* In id order: at() of 0 … count()-1. table is a WIRE__TABLE__ value. */
 size_t state_count(const struct state *state, uint32_t table);
 const void *state_at(const struct state *state, uint32_t table, size_t position);
+uint64_t state_id_at(const struct state *state, uint32_t table, size_t position);
 /* It changes whenever that record does. */
 uint64_t state_digest_at(const struct state *state, uint32_t table, size_t position);
 /* The packed size of all records of a table. */
@@ -124,7 +125,7 @@ struct state_changes state_take_changes(struct state *state);
  */
 void state_snap_begin(struct state *state);
 void state_snap_end(struct state *state);
-/* The record that comes next, packed, good until the next writer; NULL: that was all. */
+/* The record that comes next, as state_packed() gives it; NULL: that was all. */
 const struct buf *state_snap_at(struct state *state, uint32_t *ret_table, uint64_t *ret_id);
 void state_snap_next(struct state *state);
 /* The position and the digest of the state when the snapshot began. */
@@ -141,7 +142,10 @@ size_t state_snap_kept(const struct state *state);
 void state_discard(struct state **pile, struct state *state);
 bool state_clear_away(struct state **pile, size_t bytes);
 
-/* Packed bytes of a record, as digested and stored; NULL if there is none. */
+/*
+ * Packed bytes of a record, as digested and stored; NULL if there is none. They are good until the
+ * next packed record of this state is read.
+ */
 const struct buf *state_packed(const struct state *state, uint32_t table, size_t position,
 			       uint64_t *ret_id);
 /* The descriptor of a table's records; NULL for an unknown table. */

@@ -9,11 +9,16 @@
 
 enum { TABLES = WIRE__TABLE__TABLE_MEASURE + 1 };
 
-/* The bytes are what is digested, stored and sent. Most records are of the past: hardly read. */
+/*
+ * The bytes are what is digested, stored and sent. Most records are of the past: hardly read.
+ * A VM's record is always decoded, and is mostly its definition. So that this is in memory only
+ * once, the bytes have a gap in its place.
+ */
 struct row {
 	const ProtobufCMessageDescriptor *type;
 	ProtobufCMessage *record;	/* once it was asked for; else NULL */
-	struct buf packed;		/* of the bytes below: only to be read */
+	size_t size;			/* of the packed record, which includes the gap */
+	size_t gap_at, gap;
 	uint64_t digest;
 	uint64_t since;			/* so many snapshots had begun when it was added */
 	bool misfiled;			/* the record has another id */
@@ -30,7 +35,7 @@ struct snap {
 	uint64_t index, epoch, digest;
 	uint32_t table;			/* what is below this table and id was read */
 	uint64_t id;
-	struct idmap kept[TABLES];	/* rows that the state no longer has, no records */
+	struct idmap kept[TABLES];	/* rows that the state no longer has */
 	size_t kept_bytes;
 };
 
@@ -63,13 +68,18 @@ struct state {
 	struct undo_entry *pasts;
 	size_t pasts_n, pasts_cap;
 
+	struct buf *packed;		/* the record that was last read in that form */
 	struct snap snap;
 	struct state *below;		/* on a pile */
 };
 
+/* The data must be a packed record of that table. */
+struct row *state_row_new(uint32_t table, const uint8_t *data, size_t size);
 void state_row_free(void *row);
 /* The record of a row, which keeps it. */
 const void *state_row_record(struct row *row);
+/* Replaces the content of out with the very bytes that the row was made from, and returns out. */
+const struct buf *state_row_pack(const struct row *row, struct buf *out);
 
 /* The state has that row no longer: it is kept for the snapshot, if that is to read it yet. */
 void state_snap_take(struct snap *snap, struct row *row, uint32_t table, uint64_t id);

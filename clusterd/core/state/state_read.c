@@ -75,6 +75,14 @@ const void *state_at(const struct state *state, uint32_t table, size_t position)
 	return state_row_record(idmap_at(&state->tables[table], position, NULL));
 }
 
+uint64_t state_id_at(const struct state *state, uint32_t table, size_t position)
+{
+	uint64_t id;
+
+	idmap_at(&state->tables[table], position, &id);
+	return id;
+}
+
 uint64_t state_digest_at(const struct state *state, uint32_t table, size_t position)
 {
 	const struct row *row = idmap_at(&state->tables[table], position, NULL);
@@ -95,7 +103,7 @@ const struct buf *state_packed(const struct state *state, uint32_t table, size_t
 	if (position >= state_count(state, table))
 		return NULL;
 	row = idmap_at(&state->tables[table], position, ret_id);
-	return &row->packed;
+	return state_row_pack(row, state->packed);
 }
 
 const Wire__Cluster *state_cluster(const struct state *state)

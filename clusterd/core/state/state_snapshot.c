@@ -20,8 +20,9 @@ void state_snap_take(struct snap *snap, struct row *row, uint32_t table, uint64_
 		state_row_free(row);
 		return;
 	}
-	wire_free(steal_ptr(row->record));
-	snap->kept_bytes += row->packed.len;
+	if (!row->gap)
+		wire_free(steal_ptr(row->record));
+	snap->kept_bytes += row->size;
 	idmap_put(&snap->kept[table], id, row);
 }
 
@@ -80,7 +81,7 @@ const struct buf *state_snap_at(struct state *state, uint32_t *ret_table, uint64
 			continue;
 		snap->id = *ret_id = id;
 		*ret_table = snap->table;
-		return &row->packed;
+		return state_row_pack(row, state->packed);
 	}
 	return NULL;
 }
@@ -93,7 +94,7 @@ void state_snap_next(struct state *state)
 	assert(snap->on && snap->table < TABLES);
 	kept = idmap_remove(&snap->kept[snap->table], snap->id);
 	if (kept) {
-		snap->kept_bytes -= kept->packed.len;
+		snap->kept_bytes -= kept->size;
 		state_row_free(kept);
 	}
 	/* Above the highest id there is none. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "clusterd/core/core_private.h"
-#include "clusterd/core/state/state.h"
+#include "clusterd/core/state/state_private.h"
 #include "tests/sim/rng.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -305,10 +305,60 @@ static void test_cleared_bit_by_bit(void)
 	CU_ASSERT_PTR_NULL(pile);
 }
 
+static void assert_bytes(const struct buf *is, const char *was, size_t size)
+{
+	CU_ASSERT_EQUAL_FATAL(is->len, size);
+	CU_ASSERT_EQUAL(memcmp(is->data, was, size), 0);
+}
+
+/* Another version may have packed it differently, and the digest is of those bytes. */
+static void check_vm_bytes(const char *bytes, const char *xml, size_t gap)
+{
+	const uint32_t vms = WIRE__TABLE__TABLE_VM;
+	struct state *state = state_new();
+	size_t size = strlen(bytes);
+	uint64_t digest, id;
+	uint32_t table;
+	Wire__Vm *copy;
+
+	CU_ASSERT_EQUAL_FATAL(state_load(state, vms, 7, bytes, size), 0);
+	CU_ASSERT_EQUAL(((struct row *)idmap_get(&state->tables[vms], 7))->gap, gap);
+	CU_ASSERT_EQUAL(state_bytes(state, vms), size);
+	digest = state_digest(state);
+	state_snap_begin(state);
+	state_begin(state);
+	del(state, vms, 7);
+	state_end(state, true);
+	CU_ASSERT_EQUAL(state_digest(state), digest);
+	assert_bytes(state_packed(state, vms, 0, NULL), bytes, size);
+	copy = state_open(state, vms, 7);
+	del(state, vms, 7);
+	CU_ASSERT_STRING_EQUAL(copy->xml, xml);
+	CU_ASSERT_EQUAL(state_snap_kept(state), size);
+	assert_bytes(state_snap_at(state, &table, &id), bytes, size);
+	wire_free(copy);
+	state_free(state);
+}
+
+#define HEAD "<domain type='kvm'><name>db</name>"
+
+/* The id has the tag 010, the name 022, the definition 042, and the owner 240 001. */
+static void test_definition_held_once(void)
+{
+	check_vm_bytes("\010\007\022\002db\042\042" HEAD "\240\001\002", HEAD, 34);
+	check_vm_bytes("\240\001\002\010\007\042\042" HEAD, HEAD, 34);
+	check_vm_bytes("\010\007\022\002db\042\002db", "db", 2);
+	check_vm_bytes("\010\007\042\043" HEAD "a\042\043" HEAD "b", HEAD "b", 0);
+	check_vm_bytes("\010\007", "", 0);
+	check_vm_bytes("", "", 0);
+}
+
 UNIT_MAIN("clusterd/core/state/state_snapshot",
 	  { "what changes before it was read is kept", test_changes_while_read },
 	  { "it ends in the middle", test_end_in_the_middle },
 	  { "two receive it", test_two_receive },
 	  { "dropped on both sides", test_dropped_on_both_sides },
 	  { "another digest", test_other_digest },
+	  { "a definition is held once, and its record keeps its bytes",
+	    test_definition_held_once },
 	  { "cleared away bit by bit", test_cleared_bit_by_bit })
