@@ -25,6 +25,7 @@ TOO_OLD = Query("place.not-there,vm.node-unfit", "why:vm.node-lacks-cpu-features
 TOO_OLD_SHARE = 0.1
 POLL_S, SAVE_S, RESET_MS = 0.1, 5, 300
 FINDINGS_IN_PART = 20
+LONG_SILENCE_MS, LONG_SILENCES_IN_PART = 2000, 20
 # The last 10000 entries of the log, 5000 events and 1000 operations are kept.
 RECORDS_KIB, RECORDS_FULL_AFTER = 32, 2500
 # Kept ready by the allocator, or touched once.
@@ -53,6 +54,7 @@ class Move:
     strikes: list[Strike] = field(default_factory=list)
     operation: dict | None = None  # once it has ended
     has_finding: bool = False
+    silence_at_rest_ms: int = 0  # the longest of any guest that did not move meanwhile
 
 
 class Soak:
@@ -87,13 +89,16 @@ class Soak:
 
     def found(self, text: str) -> None:
         say(f"FINDING: {text}")
+        self.record(self.part.findings, text, "")
+
+    def record(self, entries: list[dict[str, str]], text: str, suffix: str) -> None:
         self.note(text)
-        finding = {"at": time.strftime("%F %T"), "text": text}
-        self.part.findings.append(finding)
+        entry = {"at": time.strftime("%F %T"), "text": text}
+        entries.append(entry)
         self.tally.save()
-        archive = Path(f"{self.tally.path}.findings/{len(self.tally.parts)}-{len(self.part.findings)}.tar.gz")
+        archive = Path(f"{self.tally.path}.findings/{len(self.tally.parts)}-{len(entries)}{suffix}.tar.gz")
         self.lab.keep_evidence(archive, "".join(self.story))
-        finding["evidence"] = str(archive)
+        entry["evidence"] = str(archive)
 
     # ------------------------------------------------------------ moves
 
@@ -161,17 +166,23 @@ class Soak:
         part.counts[f"completed {self.how}" if is_done else "aborted by a fault"] += 1
         part.measure(f"{self.how} duration{' with a fault' if hit else ''}", operation["ended_ms"] - operation["begun_ms"])
         part.measure(f"{self.how} silence{' with a fault' if hit else ''}", guest.silence_ms)
+        if not (hit or self.options.quick) and guest.silence_ms > LONG_SILENCE_MS and len(part.long_silences) < LONG_SILENCES_IN_PART:
+            self.record(part.long_silences, f"operation {move.number} ({move.source} to {move.to}) silenced {guest.name} for "
+                        f"{guest.silence_ms} ms; guests at rest were silent for {move.silence_at_rest_ms} ms", "-silence")
         if is_done:
             part.pairs[f"{move.source} to {move.to}"] += 1
             part.masks[f"{guest.mask.name}: {guest.last.flags}"] += 1
 
     def follow(self, vms: dict[str, dict]) -> None:
         for guest in self.resting:
+            guest.silence_ms = 0
             if wrong := list(guest.listen()):
                 self.found(f"at rest, {'; '.join(dict.fromkeys(wrong))}")
             elif now_ms() > guest.last.ms + LIMIT_S * 1000:
                 raise Wrong(f"at rest, {guest.name} has been silent for {LIMIT_S} s")
+        at_rest_ms = max((guest.silence_ms for guest in self.resting), default=0)
         for move in list(self.moves):
+            move.silence_at_rest_ms = max(move.silence_at_rest_ms, at_rest_ms)
             if wrong := list(move.guest.listen()):
                 move.has_finding = True
                 self.found(f"in operation {move.number} (faults: {move.strikes}), {'; '.join(dict.fromkeys(wrong))}")

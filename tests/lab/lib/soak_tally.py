@@ -25,6 +25,7 @@ class Part:
     histograms: dict[str, dict[str, int]] = field(default_factory=dict)
     findings: list[dict[str, str]] = field(default_factory=list)
     n1_by_quarter: dict[str, list[float]] = field(default_factory=dict)
+    long_silences: list[dict[str, str]] = field(default_factory=list)
 
     def measure(self, name: str, ms: int) -> None:
         """Rounds up to two digits, so that the file does not grow with the count."""
@@ -81,6 +82,8 @@ def summary(parts: list[Part]) -> dict[str, dict]:
         "ms": {name: distribution(total([part.histograms.get(name, {}) for part in parts]))
                for name in sorted({name for part in parts for name in part.histograms})},
         "n1_by_quarter_of_longest_part": max(parts, key=lambda part: part.seconds).n1_by_quarter if parts else {},
+        "long_silences": {f"{number}-{at}": silence for number, part in enumerate(parts, 1)
+                          for at, silence in enumerate(part.long_silences, 1)},
         "findings": {f"{number}-{at}": finding for number, part in enumerate(parts, 1)
                      for at, finding in enumerate(part.findings, 1)},
     }
