@@ -31,6 +31,7 @@
 #include "messages/judge.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 
 /* Longer than any epoch takes to give way to the next one. */
@@ -627,6 +628,20 @@ static const Wire__Node *mute_source(const struct view_source *source, const Wir
 	return from;
 }
 
+static bool awaits_arrival(const struct view_source *source, const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__COPYING && !vm->owner && !vm->by_postcopy &&
+	       source->standing.open;
+}
+
+bool derived_vm_is_stranded(const struct view_source *source, const Wire__Vm *vm)
+{
+	const Wire__Node *to =
+		awaits_arrival(source, vm) ? state_node(source->state, vm->to) : NULL;
+
+	return to && (!derived_node_here(source, to) || (to->facts && !to->facts->agent_ok));
+}
+
 enum { RESUME_LONG_MS = 10000 };
 
 /* It has arrived, and its only copy is asked to run again and again. */
@@ -709,6 +724,11 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 	}
 	if (derived_vm_waits(source, vm, ret_detail, size))
 		return;
+	if (awaits_arrival(source, vm)) {
+		snprintf(ret_detail, size, MSG_STUCK_ARRIVAL, derived_name(source->state, vm->from),
+			 derived_name(source->state, vm->to));
+		return;
+	}
 	if (is_not_resumed(source, vm)) {
 		snprintf(ret_detail, size, MSG_VM_NOT_RESUMED,
 			 derived_name(source->state, vm->owner));

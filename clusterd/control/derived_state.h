@@ -103,6 +103,8 @@ struct judge derived_judge(const struct view_source *source);
 uint64_t derived_vm_not_looked(const struct view_source *source, const Wire__Vm *vm);
 /* Are there any? */
 bool derived_vm_sought(const struct view_source *source, const Wire__Vm *vm);
+/* Its source has handed it over to a node that cannot report the arrival, so it runs nowhere. */
+bool derived_vm_is_stranded(const struct view_source *source, const Wire__Vm *vm);
 /* "running", "unknown", … */
 const char *derived_vm_state(const struct view_source *source, const Wire__Vm *vm);
 /* The state it had when that was known last; "": it is known, or its node alone is silent. */

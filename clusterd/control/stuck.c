@@ -103,12 +103,16 @@ static char *why_faulty(const Wire__Vm *vm, const Wire__Node *node)
 	return NULL;
 }
 
-/* A node that is away is the problem itself. */
+/* A node that is away is the problem itself, unless its problem would not name the VM. */
 static char *why_vm_is_stuck(const struct view_source *source, const Wire__Vm *vm)
 {
 	const Wire__Node *node = state_node(source->state, vm->owner ?: vm->ran_on);
-	char *why;
+	char detail[JUDGE_WHY_SIZE], *why;
 
+	if (derived_vm_is_stranded(source, vm)) {
+		derived_vm_detail(source, vm, detail, sizeof(detail));
+		return about_vm(vm, mem_strdup(detail));
+	}
 	if (!node || !derived_node_here(source, node) || vm->unmanaged)
 		return NULL;
 	why = why_faulty(vm, node) ?: why_between_nodes(source, vm);

@@ -41,6 +41,8 @@ static bool guest_runs(const struct view_source *source, const Wire__Vm *vm)
 	const Wire__Node *owner = state_node(source->state, vm->owner);
 	const char *state = derived_vm_state(source, vm);
 
+	if (derived_vm_is_stranded(source, vm))
+		return false;
 	if (strcmp(state, "unknown") == 0)
 		return derived_knows(source) && owner && vm->phase == WIRE__VM__PHASE__RUN &&
 		       (source->standing.ring >> (vm->owner - 1) & 1);

@@ -83,6 +83,27 @@ static void test_vms(void)
 		expect(core_with(&cases[i].vm), cases[i].wall_s * 1000, cases[i].words);
 }
 
+static void test_arrival_unreported(void)
+{
+	for (unsigned is_ok = 0; is_ok < 2; is_ok++) {
+		struct core *core = control_fixture_core(1, 10);
+		Wire__Node *to = state_open(core_state(core), WIRE__TABLE__TABLE_NODE, 2);
+		Wire__Vm *vm = state_open(core_state(core), WIRE__TABLE__TABLE_VM, 100);
+
+		to->facts = to->facts ?: wire_new(&wire__node_facts__descriptor);
+		to->facts->agent_ok = is_ok;
+		vm->phase = WIRE__VM__PHASE__COPYING;
+		vm->owner = 0;
+		vm->from = 1;
+		vm->to = 2;
+		control_fixture_load(core, WIRE__TABLE__TABLE_NODE, to->id, &to->base);
+		control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
+		wire_free(to);
+		wire_free(vm);
+		expect(core, 0, is_ok ? NULL : "has left n1, and is paused until n2 reports");
+	}
+}
+
 static void expect_of_carry(Wire__Carry carry, const char *words)
 {
 	Wire__Carry *carries[] = { &carry };
@@ -182,4 +203,5 @@ static void test_volumes(void)
 }
 
 UNIT_MAIN("clusterd/control/stuck", { "vms", test_vms }, { "drain", test_drain },
-	  { "stale copy", test_stale_copy }, { "volumes", test_volumes })
+	  { "stale copy", test_stale_copy }, { "volumes", test_volumes },
+	  { "an arrival that is not reported", test_arrival_unreported })
