@@ -71,18 +71,10 @@ until_true "it has moved" move_to n3
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"
 
-is_cancelled() { [[ $(lab exec n1 virsh qemu-monitor-command $name '{"execute":"query-migrate"}') == *'"cancelled"'* ]]; }
+. "$lab_home/lib/held_libvirt.sh"
 has_resumed() { is_cancelled && [[ $(lab exec n1 virsh domstate $name) == running* ]]; }
-is_held_libvirt() { lab exec n1 sh -c 'grep held_libvirt "/proc/$(cat /run/lab/libvirtd.pid)/maps" && virsh list'; }
-done_ gcc -O2 -D_GNU_SOURCE -shared -fPIC -o "$lab_dir/shared/held_libvirt.so" "$lab_home/lib/held_libvirt.c"
-lab exec n1 sh -c 'cat >/run/held-libvirtd && chmod 0755 /run/held-libvirtd' <<-'END'
-	#!/bin/sh
-	LD_PRELOAD=/clusterstorage/held_libvirt.so exec /run/real/libvirtd "$@"
-END
-done_ lab exec n1 sh -ec 'rm -df /run/switch-held; umount /usr/bin/qemu-system-x86_64
-	install -D /usr/sbin/libvirtd /run/real/libvirtd; mount --bind /run/held-libvirtd /usr/sbin/libvirtd'
-lab service n1 restart libvirtd
-until_true "libvirtd can be held" is_held_libvirt
+done_ lab exec n1 sh -ec 'rm -df /run/switch-held; umount /usr/bin/qemu-system-x86_64'
+start_held_libvirt
 
 note "QEMU cancels and resumes the guest, while libvirt is about to wait for its stop"
 hold_a_migration
