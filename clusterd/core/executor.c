@@ -129,6 +129,10 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	local = executor_vm(core->executor, vm->id);
 	if (!local->known || local->state != news->state)
 		local->state_ms = core->now_ms;
+	if (strcmp(news->reason, "migration") == 0)
+		local->switch_ms = local->switch_ms ?: core->now_ms;
+	else if (news->state != WIRE__DOMAIN_NEWS__STATE__UNKNOWN)
+		local->switch_ms = 0;
 	if (news->watch && news->watch == local->watch)
 		local->looked = local->watch_look;
 	local->known = true;
@@ -140,7 +144,8 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	exec_learn_emptied(local, news);
 	local->upkeep.has_crashed |= news->state == WIRE__DOMAIN_NEWS__STATE__RUNNING &&
 				     news->cause == WIRE__VM_REPORT__CAUSE__CRASHED;
-	if (news->n_disk_names)
+	/* A source that has handed over may have booted since, and name its disks otherwise. */
+	if (news->n_disk_names && (vm->owner || local->opened != DISKS_SAME))
 		local->opened = arrives_on_other_disk(core, vm, news) ? DISKS_OTHER : DISKS_SAME;
 	if (news->state == WIRE__DOMAIN_NEWS__STATE__ABSENT) {
 		local->opened = DISKS_UNTOLD;
@@ -271,6 +276,7 @@ static void ask_over(struct core *core, struct local_vm *local, unsigned slot,
 	done->op = was.op;
 	done->code = reply->code;
 	done->at_ms = core->now_ms;
+	done->has_news = reply->domain != NULL;
 	done->frozen = reply->frozen;
 	done->memory = reply->memory;
 	replace_string(&done->text, reply->text);

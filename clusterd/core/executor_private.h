@@ -56,6 +56,7 @@ struct exec_done {
 	uint64_t generation, op;
 	Wire__AgentReply__Code code;
 	char *text, *chain;
+	bool has_news;			/* the agent has looked at the domain */
 	bool frozen, memory;		/* of a snapshot that is taken */
 	uint64_t at_ms;
 };
@@ -112,6 +113,7 @@ struct local_vm {
 	unsigned moves;				/* asks for that generation */
 	uint64_t alone_generation, alone_ms;	/* it comes in and its source is gone: since when */
 	unsigned alone_looks;			/* since then, at a copy that was not complete */
+	uint64_t switch_ms;		/* since when a migration has it paused; 0 = none has */
 	bool known;			/* since the agent's last inventory */
 	uint64_t watch;			/* the last Watch that named it; 0 = none of this agent */
 	uint64_t watch_look;		/* the VM's look at that time */

@@ -265,6 +265,15 @@ int migrate_judge_unsafe(virConnectPtr conn, const char *name, const char *live_
 	return judge_uncarried(conn, name, live_xml, NULL, shared_paths, n, ret_why, why_size);
 }
 
+/* libvirt refuses to abort an incoming migration, but only after a wait of 30 s. */
+static bool is_incoming(virDomainPtr domain)
+{
+	virDomainJobInfo job;
+
+	return virDomainGetJobInfo(domain, &job) < 0 &&
+	       connection_error_code() == VIR_ERR_OPERATION_UNSUPPORTED;
+}
+
 void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
@@ -274,7 +283,7 @@ void migrate_abort(virConnectPtr conn, const char *uuid, struct outcome *ret)
 		outcome_set(ret, OUTCOME_ABSENT, "the domain does not exist in libvirt");
 	else if (r < 0)
 		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
-	else if (other_backup_runs(domain) || virDomainAbortJob(domain) == 0)
+	else if (is_incoming(domain) || other_backup_runs(domain) || virDomainAbortJob(domain) == 0)
 		outcome_set(ret, OUTCOME_OK, "%s", "");
 	else if (connection_error_code() == VIR_ERR_OPERATION_INVALID)
 		outcome_set(ret, OUTCOME_OK, "no job was running");

@@ -35,6 +35,7 @@ struct domain_here {
 	bool outside;  /* started by other tools */
 	char saving[160]; /* where to, if that takes too long; "" = it is not */
 	char device[16];  /* the last one that it got */
+	bool has_job;     /* that no cancel ends */
 	bool full;        /* its disk lacks room */
 	bool on_lun;      /* its disk is on a volume that the cluster mounts */
 	bool strange;  /* and without a mark: the agent sees it when a Watch names it */
@@ -213,7 +214,7 @@ static void fill(const struct domain_here *domain, Wire__DomainRef *ref, Wire__D
 	ref->name = (char *)domain->name;
 	news->domain = ref;
 	news->state = domain->state;
-	news->job = domain->saving[0] != '\0';
+	news->job = domain->saving[0] != '\0' || (domain->has_job && exists(domain));
 	news->cause = domain->cause;
 	news->reason = (char *)(domain->reason ? domain->reason : "");
 	news->text = (char *)(domain->state == STATE(ABSENT) ? "its process ended"
@@ -333,6 +334,16 @@ void host_pause_strangers(struct host *host, const char *reason)
 	for (size_t i = 0; i < DOMAINS; i++)
 		if (host->domains[i].outside && exists(&host->domains[i]))
 			become(host, &host->domains[i], STATE(PAUSED), reason);
+}
+
+void host_set_domain(struct host *host, uint64_t vm, Wire__DomainNews__State state,
+		     const char *reason, bool has_job)
+{
+	struct domain_here *domain = find(host, vm);
+
+	domain->state = state;
+	domain->reason = reason;
+	domain->has_job = has_job;
 }
 
 void host_fill(struct host *host, uint64_t vm, bool yes)

@@ -78,6 +78,9 @@ void host_tell_live(struct host *host, uint64_t vm);	/* of images.h */
 void host_pause_strangers(struct host *host, const char *reason);
 /* Its disk vda stops it, until there is room. */
 void host_fill(struct host *host, uint64_t vm, bool yes);
+/* libvirt has the domain in that state from now on, and sends no event. */
+void host_set_domain(struct host *host, uint64_t vm, Wire__DomainNews__State state,
+		     const char *reason, bool has_job);
 void host_guest_ends(struct host *host, uint64_t vm, Wire__VmReport__Cause cause);
 
 void host_ask(struct host *host, uint64_t ask, const Wire__AgentRequest *request);

@@ -242,6 +242,17 @@ const char *world_move(struct world *world, const char *vm, unsigned to, Wire__V
 	return world_ask(world, any_node(world), &command);
 }
 
+const char *world_cancel(struct world *world, const char *vm)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmCancel cancel = WIRE__VM_CANCEL__INIT;
+
+	cancel.name = (char *)vm;
+	command.body_case = WIRE__COMMAND__BODY_VM_CANCEL;
+	command.vm_cancel = &cancel;
+	return world_ask(world, any_node(world), &command);
+}
+
 const char *world_change(struct world *world, const char *vm, const char *device,
 			 unsigned memory_mib)
 {

@@ -41,15 +41,18 @@ static bool has_waited(struct vm_context *context, uint64_t done, uint64_t limit
 	return postcopy->looked_ms >= postcopy->moved_ms + limit_ms;
 }
 
+static uint64_t stall_limit_ms(const struct vm_context *context)
+{
+	return state_setting_number(context->core->state, SET_MIGRATION_POSTCOPY_STALL_S) * 1000;
+}
+
 /* The limit is kept here, because any call of the agent may hang with the guest. */
 static bool has_stalled(struct vm_context *context)
 {
 	const Wire__Progress *progress = core_progress(context->core, context->vm->id);
-	uint64_t limit_s =
-		state_setting_number(context->core->state, SET_MIGRATION_POSTCOPY_STALL_S);
 
 	return context->local->state != STATE(RUNNING) &&
-	       has_waited(context, progress ? progress->done : 0, limit_s * 1000);
+	       has_waited(context, progress ? progress->done : 0, stall_limit_ms(context));
 }
 
 static bool is_split(const struct local_vm *local)
@@ -101,6 +104,27 @@ static void report_copy_gone(struct vm_context *context, const char *text)
 		exec_report_absent(context, CAUSE(INCOMING_LOST), text);
 }
 
+/*
+ * The source is gone, but the last news of the copy may be old. A cancel does nothing to a copy,
+ * and makes the agent look. That may hang with the guest, so a copy is ended after a limit. But only
+ * an answer proves that there is none.
+ */
+static bool stays_broken(struct vm_context *context)
+{
+	const struct exec_done *look = exec_done(context, ASK_CANCEL);
+
+	if (!has_waited(context, 0, LAST_PAGES_MS))
+		return false;
+	if ((look && look->has_news) || exec_done(context, ASK_KILL))
+		return true;
+	if (context->local->state != STATE(ABSENT) &&
+	    has_waited(context, 0, LAST_PAGES_MS + stall_limit_ms(context)))
+		return true;
+	if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_CANCEL))
+		exec_ask_simple(context, SLOT_SIDE, ASK_CANCEL);
+	return false;
+}
+
 static void postcopy_destination(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
@@ -114,8 +138,8 @@ static void postcopy_destination(struct vm_context *context)
 		end_copy(context);
 	} else if (has_run_and_is_whole(local)) {
 		exec_report(context, WIRE__VM_REPORT__WHAT__READY, CAUSE(UNKNOWN), "");
-	} else if (!context->vm->owner && ((is_absent && local->postcopy.has_run) ||
-					   has_waited(context, 0, LAST_PAGES_MS))) {
+	} else if (!context->vm->owner &&
+		   ((is_absent && local->postcopy.has_run) || stays_broken(context))) {
 		/* Only now can the source not make another copy here. */
 		if (is_absent)
 			report_copy_gone(context, MSG_VM_POSTCOPY_BROKE);

@@ -31,6 +31,8 @@
 enum { COMPLETE_GRACE_MS = 10000 };
 /* After that, a copy that exists is looked at so many times, a second apart, and then ended. */
 enum { COMPLETE_LOOKS = 60 };
+/* A switch is given so long to end by itself before its copy may be ended. */
+enum { SWITCH_GRACE_MS = 30000, SWITCH_LOOK_MS = 1000 };
 /* A source may report its handover so long after its guest is gone. */
 enum { WORD_GRACE_MS = 2000 };
 /* A move that fails within the first second is tried again, twice. */
@@ -565,6 +567,30 @@ static void report_unfit_move(struct vm_context *context, const struct exec_done
 	exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN), text);
 }
 
+/*
+ * A failure has the destination end its copy, and libvirt ends the source of a copy that is
+ * complete. So without libvirt's result, none is reported while such a copy may be unreported.
+ */
+static bool waits_for_copy(struct vm_context *context)
+{
+	const struct core *core = context->core;
+	const Wire__Node *to = state_node(core->state, context->vm->to);
+	bool would_report =
+		core_is_ready(core, context->vm->to) && to && to->facts && to->facts->agent_ok;
+	uint64_t switch_ms = context->local->switch_ms;
+
+	if (would_report && (!switch_ms || core->now_ms >= switch_ms + SWITCH_GRACE_MS))
+		return false;
+	update_wake(context->update, core->now_ms + SWITCH_LOOK_MS);
+	return true;
+}
+
+/* The job of an earlier agent can still succeed. Only a switch that hangs is not waited for. */
+static bool waits_for_stray_job(struct vm_context *context)
+{
+	return context->local->job && (!context->local->switch_ms || waits_for_copy(context));
+}
+
 static void copying_source(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
@@ -589,7 +615,7 @@ static void copying_source(struct vm_context *context)
 		report_unfit_move(context, done);
 		return;
 	}
-	if (done || context->vm->cancel) {
+	if (done || (context->vm->cancel && !waits_for_stray_job(context))) {
 		exec_report(context, SAYS(MOVE_FAILED),
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
 				    ? CAUSE(HOPELESS)
@@ -651,6 +677,11 @@ static void copying_destination(struct vm_context *context)
 	}
 	if (context->vm->owner != 0)
 		return;
+	/* Somebody has resumed the only copy by hand. */
+	if (domain_is(context, STATE(RUNNING)) && !local->job) {
+		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");
+		return;
+	}
 	if (local->alone_generation != context->vm->generation) {
 		local->alone_generation = context->vm->generation;
 		local->alone_ms = context->core->now_ms;
@@ -712,7 +743,7 @@ static void copying_without_libvirt(struct vm_context *context)
 		return;
 	if (is_absent(context))
 		source_gone(context, done);
-	else if (!done || done->code != WIRE__AGENT_REPLY__CODE__OK)
+	else if ((!done || done->code != WIRE__AGENT_REPLY__CODE__OK) && !waits_for_copy(context))
 		exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN),
 			    context->core->executor->facts->agent_reason);
 }

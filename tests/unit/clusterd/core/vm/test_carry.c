@@ -74,17 +74,6 @@ static void carry_to(struct world *world, unsigned to)
 	CU_ASSERT_FATAL(world_verdict(world)->code == WIRE__VERDICT__CODE__OK);
 }
 
-static void cancel(struct world *world)
-{
-	Wire__Command command = WIRE__COMMAND__INIT;
-	Wire__VmCancel body = WIRE__VM_CANCEL__INIT;
-
-	body.name = (char *)VM;
-	command.body_case = WIRE__COMMAND__BODY_VM_CANCEL;
-	command.vm_cancel = &body;
-	world_ask(world, 1, &command);
-}
-
 static void check_one_copy(struct world *world)
 {
 	unsigned node = world_runs(world, VM);
@@ -126,7 +115,7 @@ static void strike(struct world *world, enum death death, unsigned node)
 		    (node == 3 && world_vm(world, VM)->owner == 3))
 			world_copy_ends(world, VM, node, WIRE__VM_REPORT__CAUSE__CRASHED);
 	} else {
-		cancel(world);
+		world_cancel(world, VM);
 	}
 }
 

@@ -328,6 +328,76 @@ static void test_arrival_forgotten(void)
 	expect_given_up(world, false, "n1: web1 ends\nn2: web1 killed\nn1: web1 starts\n");
 }
 
+static void test_resumed_by_hand(void)
+{
+	struct world *world = moved_to(PHASE(COPYING));
+
+	world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
+	world_settle(world, 2000);
+	host_set_domain(world->machines[2].host, world_vm(world, "web1")->id,
+			WIRE__DOMAIN_NEWS__STATE__RUNNING, "", false);
+	expect_moved(world, "n1: web1 ends\n");
+}
+
+/* The copy is complete and unreported, libvirt is about to end the source, and its agent is new. */
+static struct world *at_stray_switch(void)
+{
+	struct world *world = copied_slowly();
+
+	world_silence_agent(world, 2, true);
+	world_copy_slowly(world, false);
+	while (world_runs(world, "web1") && world_step(world))
+		;
+	host_set_domain(world->machines[1].host, world_vm(world, "web1")->id,
+			WIRE__DOMAIN_NEWS__STATE__PAUSED, "migration", true);
+	world_kill_agent(world, 1);
+	world_settle(world, 2000);
+	CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
+	return world;
+}
+
+static void give_reason_to_fail(struct world *world, bool by_cancel)
+{
+	if (by_cancel)
+		world_cancel(world, "web1");
+	else
+		world_hang_libvirt(world, 1, true);
+}
+
+static void test_failure_at_switch(void)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		struct world *world = at_stray_switch();
+		bool by_cancel = i & 1, is_destination_away = i & 2;
+
+		if (is_destination_away)
+			world_stop_agent(world, 2);
+		world_settle(world, is_destination_away ? 40000 : 0);
+		give_reason_to_fail(world, by_cancel);
+		world_settle(world, 5000);
+		CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
+		world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
+		world_hang_libvirt(world, 1, false);
+		world_silence_agent(world, 2, false);
+		if (is_destination_away)
+			world_start_agent(world, 2);
+		expect_moved(world, "n1: web1 ends\nn2: web1 runs\n");
+	}
+}
+
+/* The source may be waiting for a destination that hangs, whose end then frees the guest. */
+static void test_switch_never_ends(void)
+{
+	for (unsigned by_cancel = 0; by_cancel < 2; by_cancel++) {
+		struct world *world = at_stray_switch();
+
+		give_reason_to_fail(world, by_cancel);
+		world_settle(world, 35000);
+		CU_ASSERT_NOT_EQUAL(phase(world), PHASE(COPYING));
+		world_free(world);
+	}
+}
+
 UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "source_boots", test_source_boots }, { "guest_ends", test_guest_ends },
 	  { "libvirt_ends_it", test_libvirt_ends_it }, { "agent_forgets", test_agent_forgets },
@@ -336,5 +406,8 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "libvirtd_hangs", test_libvirtd_hangs },
 	  { "destination_is_late", test_destination_is_late },
 	  { "arrival_forgotten", test_arrival_forgotten },
+	  { "resumed_by_hand", test_resumed_by_hand },
+	  { "failure_at_switch", test_failure_at_switch },
+	  { "switch_never_ends", test_switch_never_ends },
 	  { "copy_stays_unfit", test_copy_stays_unfit },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })

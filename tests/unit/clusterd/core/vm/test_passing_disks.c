@@ -60,7 +60,7 @@ static void load_vm(struct alone *alone, Wire__Vm__Phase phase, uint32_t owner, 
 	vm.ran_on = ran_on;
 	vm.generation = 1;
 	vm.maybe = holders;
-	vm.n_maybe = phase == PHASE(COPYING) ? 2 : owner != 0;
+	vm.n_maybe = (size_t)(phase == PHASE(COPYING)) + (owner != 0);
 	load(alone, WIRE__TABLE__TABLE_VM, VM, &vm.base);
 }
 
@@ -129,22 +129,29 @@ static void test_writer_removed(void)
 	alone_free(alone);
 }
 
+static void tell_opened(struct alone *alone, Wire__DomainNews__State state, const char *disk)
+{
+	Wire__DomainNews news = WIRE__DOMAIN_NEWS__INIT;
+	Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
+	char *name = (char *)disk;
+
+	ref.uuid = state_vm(core_state(alone->core), VM)->uuid;
+	news.domain = &ref;
+	news.state = state;
+	news.disk_names = &name;
+	news.n_disk_names = 1;
+	tell(alone, WIRE__AGENT_NEWS__BODY_DOMAIN, &news);
+	go_on(alone);
+}
+
 static void test_arrival(void)
 {
 	for (int is_other = 0; is_other < 2; is_other++) {
 		struct alone *alone = with_vm(PHASE(COPYING), 2, 2);
-		Wire__DomainNews news = WIRE__DOMAIN_NEWS__INIT;
-		Wire__DomainRef ref = WIRE__DOMAIN_REF__INIT;
-		char *name = (char *)(is_other ? OTHER_DISK : ITS_DISK);
 
 		take_inventory(alone);
-		ref.uuid = state_vm(core_state(alone->core), VM)->uuid;
-		news.domain = &ref;
-		news.state = WIRE__DOMAIN_NEWS__STATE__COMPLETE;
-		news.disk_names = &name;
-		news.n_disk_names = 1;
-		tell(alone, WIRE__AGENT_NEWS__BODY_DOMAIN, &news);
-		go_on(alone);
+		tell_opened(alone, WIRE__DOMAIN_NEWS__STATE__COMPLETE,
+			    is_other ? OTHER_DISK : ITS_DISK);
 		CU_ASSERT_EQUAL(alone->request->body_case == WIRE__AGENT_REQUEST__BODY_KILL,
 				is_other);
 		CU_ASSERT_EQUAL(state_vm(core_state(alone->core), VM)->owner, is_other ? 2 : 1);
@@ -152,5 +159,22 @@ static void test_arrival(void)
 	}
 }
 
+/* After its hand-over the source may boot, and have the disk under another name. */
+static void test_source_forgets_disk(void)
+{
+	struct alone *alone = with_vm(PHASE(COPYING), 0, 2);
+	Wire__Node source = WIRE__NODE__INIT;
+
+	take_inventory(alone);
+	tell_opened(alone, WIRE__DOMAIN_NEWS__STATE__INCOMING, ITS_DISK);
+	source.id = 2;
+	source.name = (char *)"n2";
+	load(alone, WIRE__TABLE__TABLE_NODE, 2, &source.base);
+	tell_opened(alone, WIRE__DOMAIN_NEWS__STATE__COMPLETE, ITS_DISK);
+	CU_ASSERT_EQUAL(state_vm(core_state(alone->core), VM)->owner, 1);
+	alone_free(alone);
+}
+
 UNIT_MAIN("clusterd/core/vm/passing_disks", { "saved", test_saved }, { "orders", test_orders },
-	  { "writer removed", test_writer_removed }, { "arrival", test_arrival })
+	  { "writer removed", test_writer_removed }, { "arrival", test_arrival },
+	  { "source forgets disk", test_source_forgets_disk })

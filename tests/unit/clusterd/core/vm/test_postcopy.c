@@ -194,6 +194,21 @@ static void test_destination_has_booted(void)
 	world_free(world);
 }
 
+static void test_last_page_unseen(void)
+{
+	for (unsigned knows_copy = 0; knows_copy < 2; knows_copy++) {
+		struct world *world = knows_copy ? switched() : committed();
+
+		world_silence_agent(world, 2, true);
+		world_copy_slowly(world, false);
+		world_settle(world, 3000);
+		world_copy_ends(world, "web1", 1, WIRE__VM_REPORT__CAUSE__HANDED_OVER);
+		world_settle(world, 3000);
+		CU_ASSERT_EQUAL(world_vm(world, "web1")->owner, 0);
+		expect_end(world, false);
+	}
+}
+
 UNIT_MAIN("clusterd/core/vm/postcopy",
 	  { "only if needed and allowed", test_only_if_needed_and_allowed },
 	  { "never left", test_never_left }, { "daemon or agent dies", test_daemon_or_agent_dies },
@@ -201,4 +216,5 @@ UNIT_MAIN("clusterd/core/vm/postcopy",
 	  { "destination dies before the switch", test_destination_dies_before_the_switch },
 	  { "source dies after the last page", test_source_dies_after_the_last_page },
 	  { "destination has booted", test_destination_has_booted },
+	  { "last page unseen", test_last_page_unseen },
 	  { "stall", test_stall })
