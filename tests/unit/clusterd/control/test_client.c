@@ -230,9 +230,11 @@ static void test_secrets(void)
 		char *text;
 
 		desk_open(&desk);
-		vm = (Wire__Vm *)state_vm_named(core_state(desk.core), "web0");
+		vm = wire_dup(&state_vm_named(core_state(desk.core), "web0")->base);
 		wire_set(&vm->xml, "<domain type='kvm'><name>web0</name><devices><graphics "
 				   "type='vnc' passwd='s3cret'/></devices></domain>");
+		control_fixture_load(desk.core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
+		wire_free(vm);
 		if (i % 2)
 			connect_stranger(&desk);
 		all = answer_to(&desk, requests[i / 2]);
@@ -439,10 +441,12 @@ static void give_disk(struct desk *desk, const char *root, bool shareable)
 	wire_set(&disk->kind, "file");
 	disk->shareable = shareable;
 	wire_set(&disk->source, path);
-	vm = (Wire__Vm *)state_vm_named(core_state(desk->core), "web1");
+	vm = wire_dup(&state_vm_named(core_state(desk->core), "web1")->base);
 	xml = mem_printf("<domain type='kvm'><name>web1</name><uuid>%s</uuid><memory unit='MiB'>64"
 			 "</memory><os><type>hvm</type></os></domain>", vm->uuid);
 	wire_set(&vm->xml, xml);
+	control_fixture_load(desk->core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
+	wire_free(vm);
 }
 
 static char *request_with(const char *verb, const char *root, const char *name, const char *more)
