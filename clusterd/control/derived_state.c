@@ -615,13 +615,14 @@ bool derived_vm_waits(const struct view_source *source, const Wire__Vm *vm, char
 /*
  * The source has yet to say that the guest has left it for good, and cannot: it runs on neither of
  * the two nodes. Or the move has failed, and what stopped the guest at its end cannot let it go on.
- * NULL: that is not so.
+ * Or nobody knows how far the copy has come. NULL: that is not so.
  */
 static const Wire__Node *mute_source(const struct view_source *source, const Wire__Vm *vm)
 {
 	const Wire__Node *from = state_node(source->state, vm->from);
 
-	if ((vm->phase != WIRE__VM__PHASE__GO && vm->phase != WIRE__VM__PHASE__ABORTING) ||
+	if ((vm->phase != WIRE__VM__PHASE__GO && vm->phase != WIRE__VM__PHASE__ABORTING &&
+	     (vm->phase != WIRE__VM__PHASE__COPYING || !vm->owner)) ||
 	    !source->standing.open || !from || !from->facts || from->facts->agent_ok ||
 	    from->state != WIRE__NODE__STATE__UP)
 		return NULL;
@@ -715,6 +716,11 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 	if (mute && vm->phase == WIRE__VM__PHASE__ABORTING) {
 		snprintf(ret_detail, size, MSG_VM_MAY_STAND_STILL,
 			 derived_name(source->state, vm->to), mute->name);
+		return;
+	}
+	if (mute && vm->phase == WIRE__VM__PHASE__COPYING) {
+		snprintf(ret_detail, size, MSG_STUCK_SOURCE, mute->name,
+			 derived_name(source->state, vm->to));
 		return;
 	}
 	if (mute) {

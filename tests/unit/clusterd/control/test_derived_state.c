@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the states and reasons shown for a node or a VM that no record holds by itself. */
 #include "messages/judge.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 #include "tests/unit/said.h"
 #include "tests/unit/control_fixture.h"
@@ -252,6 +253,28 @@ static void test_vm_not_resumed(void)
 	source.wall_ms += 10000;
 	derived_vm_detail(&source, &vm, detail, sizeof(detail));
 	CU_ASSERT_TRUE(message_is(detail, MSG_VM_NOT_RESUMED));
+	core_free(core);
+}
+
+static void test_vm_source_is_mute(void)
+{
+	struct core *core = control_fixture_core(0, 0);
+	struct view_source source = control_fixture_source(core);
+	Wire__Node from = *state_node(source.state, 1);
+	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
+	char detail[JUDGE_WHY_SIZE];
+	Wire__Vm vm = WIRE__VM__INIT;
+
+	from.facts = &facts;
+	control_fixture_load(core, WIRE__TABLE__TABLE_NODE, 1, &from.base);
+	vm.phase = WIRE__VM__PHASE__COPYING;
+	vm.owner = vm.from = 1;
+	vm.to = 2;
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_STUCK_SOURCE));
+	vm.owner = 0;
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_STUCK_ARRIVAL));
 	core_free(core);
 }
 
@@ -804,4 +827,5 @@ UNIT_MAIN("clusterd/control/derived_state", { "vm last known", test_vm_last_know
 	  { "node unheard", test_node_unheard }, { "vm state", test_vm_state },
 	  { "vm unknown", test_vm_unknown }, { "vm retry", test_vm_retry },
 	  { "node state", test_node_state }, { "member", test_member },
-	  { "facts", test_facts }, { "size", test_size })
+	  { "facts", test_facts }, { "size", test_size },
+	  { "the source of a migration is mute", test_vm_source_is_mute })

@@ -100,7 +100,7 @@ static void test_arrival_unreported(void)
 		control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
 		wire_free(to);
 		wire_free(vm);
-		expect(core, 0, is_ok ? NULL : "has left n1, and is paused until n2 reports");
+		expect(core, 0, is_ok ? NULL : "has left n1, and is not resumed until n2");
 	}
 }
 
