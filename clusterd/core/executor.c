@@ -129,10 +129,8 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	local = executor_vm(core->executor, vm->id);
 	if (!local->known || local->state != news->state)
 		local->state_ms = core->now_ms;
-	if (strcmp(news->reason, "migration") == 0)
-		local->switch_ms = local->switch_ms ?: core->now_ms;
-	else if (news->state != WIRE__DOMAIN_NEWS__STATE__UNKNOWN)
-		local->switch_ms = 0;
+	if (news->state != WIRE__DOMAIN_NEWS__STATE__UNKNOWN)
+		local->was_running = news->state == WIRE__DOMAIN_NEWS__STATE__RUNNING;
 	if (news->watch && news->watch == local->watch)
 		local->looked = local->watch_look;
 	local->known = true;

@@ -113,7 +113,8 @@ struct local_vm {
 	unsigned moves;				/* asks for that generation */
 	uint64_t alone_generation, alone_ms;	/* it comes in and its source is gone: since when */
 	unsigned alone_looks;			/* since then, at a copy that was not complete */
-	uint64_t switch_ms;		/* since when a migration has it paused; 0 = none has */
+	uint64_t fails_generation, fails_ms;	/* when its move fails without a result */
+	bool was_running;		/* by the last news that knew its state */
 	bool known;			/* since the agent's last inventory */
 	uint64_t watch;			/* the last Watch that named it; 0 = none of this agent */
 	uint64_t watch_look;		/* the VM's look at that time */

@@ -149,8 +149,8 @@ static void judge_saved(const char *path, const char *error, struct outcome *ret
 		if (r == 0)
 			outcome_set(ret, OUTCOME_OK, "%lld MiB",
 				    (long long)(st.st_size + (1 << 20) - 1) >> 20);
-		else
-			outcome_set(ret, OUTCOME_FAILED,
+		else /* This is final: a second sync could succeed although pages were lost. */
+			outcome_set(ret, OUTCOME_ABSENT,
 				    "the memory image is complete, but could not be synced to "
 				    "storage: %s", strerror(-r));
 		return;

@@ -826,7 +826,14 @@ static void cancel_save(struct host *host, struct domain_here *domain)
 
 static void do_cancel(struct host *host, struct waiting *waiting)
 {
-	cancel_save(host, find(host, waiting->request->domain->vm));
+	struct domain_here *domain = find(host, waiting->request->domain->vm);
+
+	if (exists(domain) && domain->reason && strcmp(domain->reason, "postcopy") == 0) {
+		tell(host, "%s cannot be called back", domain->name);
+		answer(host, waiting, CODE(OK), "");
+		return;
+	}
+	cancel_save(host, domain);
 	for (size_t i = 0; i < ASKS; i++) {
 		struct waiting *other = &host->asks[i];
 
@@ -842,8 +849,7 @@ static void do_cancel(struct host *host, struct waiting *waiting)
 			break;
 		}
 	}
-	answer(host, waiting,
-	       exists(find(host, waiting->request->domain->vm)) ? CODE(OK) : CODE(ABSENT), "");
+	answer(host, waiting, exists(domain) ? CODE(OK) : CODE(ABSENT), "");
 }
 
 static void do_hand_over(struct host *host, struct waiting *waiting)

@@ -17,12 +17,20 @@ enum {
 	LOOK_MS = 1000,
 	BLIND_MS = 5000, /* without a look for so long, nobody has tried to mend the stream */
 	LAST_PAGES_MS = 10000, /* they may still be on their way when the source is gone */
+	LAST_LOOK_MS = 120000, /* long enough for a silent agent to be replaced */
 };
 
 static void end_copy(struct vm_context *context)
 {
 	if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_KILL))
 		exec_ask_simple(context, SLOT_SIDE, ASK_KILL);
+}
+
+/* A cancel does nothing to a guest that has left its source, but makes the agent look. */
+static void ask_for_look(struct vm_context *context)
+{
+	if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_CANCEL))
+		exec_ask_simple(context, SLOT_SIDE, ASK_CANCEL);
 }
 
 /* Counts only time in which this node could act. */
@@ -60,6 +68,16 @@ static bool is_split(const struct local_vm *local)
 	return local->reason && strncmp(local->reason, "postcopy", strlen("postcopy")) == 0;
 }
 
+/* It may be the agent that stalls. The daemon replaces one only if it owes an answer. */
+static bool doubts_agent(const struct vm_context *context)
+{
+	const struct exec_done *look = exec_done(context, ASK_CANCEL);
+	uint64_t due_ms = context->local->postcopy.moved_ms + stall_limit_ms(context) / 2;
+
+	return is_split(context->local) && context->core->now_ms >= due_ms &&
+	       (!look || look->at_ms < due_ms);
+}
+
 /* News that the guest runs here may be old. Only the agent's answer shows that it never left. */
 static void postcopy_source(struct vm_context *context)
 {
@@ -78,6 +96,8 @@ static void postcopy_source(struct vm_context *context)
 		end_copy(context);
 	else if (!exec_busy(context, SLOT_MAIN) && !exec_too_soon(context, ASK_MIGRATE))
 		exec_ask_migrate(context);
+	else if (doubts_agent(context))
+		ask_for_look(context);
 }
 
 /* A copy that never ran is no proof that the source stood still. */
@@ -105,9 +125,8 @@ static void report_copy_gone(struct vm_context *context, const char *text)
 }
 
 /*
- * The source is gone, but the last news of the copy may be old. A cancel does nothing to a copy,
- * and makes the agent look. That may hang with the guest, so a copy is ended after a limit. But only
- * an answer proves that there is none.
+ * The source is gone, but the last news of the copy may be old. A look may hang with the guest, so
+ * a copy is ended after a limit. But only an answer proves that there is none.
  */
 static bool stays_broken(struct vm_context *context)
 {
@@ -117,11 +136,9 @@ static bool stays_broken(struct vm_context *context)
 		return false;
 	if ((look && look->has_news) || exec_done(context, ASK_KILL))
 		return true;
-	if (context->local->state != STATE(ABSENT) &&
-	    has_waited(context, 0, LAST_PAGES_MS + stall_limit_ms(context)))
+	if (context->local->state != STATE(ABSENT) && has_waited(context, 0, LAST_LOOK_MS))
 		return true;
-	if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_CANCEL))
-		exec_ask_simple(context, SLOT_SIDE, ASK_CANCEL);
+	ask_for_look(context);
 	return false;
 }
 

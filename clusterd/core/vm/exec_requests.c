@@ -427,6 +427,7 @@ void exec_ask_migrate(struct vm_context *context)
 		context->local->moves = 0;
 	context->local->moves_generation = context->vm->generation;
 	context->local->moves++;
+	context->local->fails_generation = 0;
 	context->local->moved_ms = context->core->now_ms;
 	/* max_total_ms counts only the memory before post-copy; the rest ends when it stalls. */
 	request = exec_new_ask(context, SLOT_MAIN, ASK_MIGRATE,

@@ -31,8 +31,10 @@
 enum { COMPLETE_GRACE_MS = 10000 };
 /* After that, a copy that exists is looked at so many times, a second apart, and then ended. */
 enum { COMPLETE_LOOKS = 60 };
-/* A switch is given so long to end by itself before its copy may be ended. */
-enum { SWITCH_GRACE_MS = 30000, SWITCH_LOOK_MS = 1000 };
+/* A move without a result is given so long to end, or its destination to report the copy. */
+enum { RESULT_GRACE_MS = 30000, RESULT_LOOK_MS = 1000 };
+/* After its guest is gone, the agent is asked for so long whether a save is complete. */
+enum { IMAGE_GRACE_MS = 30000 };
 /* A source may report its handover so long after its guest is gone. */
 enum { WORD_GRACE_MS = 2000 };
 /* A move that fails within the first second is tried again, twice. */
@@ -571,24 +573,22 @@ static void report_unfit_move(struct vm_context *context, const struct exec_done
  * A failure has the destination end its copy, and libvirt ends the source of a copy that is
  * complete. So without libvirt's result, none is reported while such a copy may be unreported.
  */
-static bool waits_for_copy(struct vm_context *context)
+static bool waits_for_result(struct vm_context *context, uint64_t grace_ms)
 {
 	const struct core *core = context->core;
 	const Wire__Node *to = state_node(core->state, context->vm->to);
-	bool would_report =
-		core_is_ready(core, context->vm->to) && to && to->facts && to->facts->agent_ok;
-	uint64_t switch_ms = context->local->switch_ms;
+	struct local_vm *local = context->local;
 
-	if (would_report && (!switch_ms || core->now_ms >= switch_ms + SWITCH_GRACE_MS))
+	if (local->fails_generation != context->vm->generation) {
+		local->fails_generation = context->vm->generation;
+		local->fails_ms = core->now_ms + grace_ms;
+	}
+	if (!core_is_ready(core, context->vm->to) || !to || !to->facts || !to->facts->agent_ok)
+		local->fails_ms = core->now_ms + RESULT_GRACE_MS;
+	if (core->now_ms >= local->fails_ms)
 		return false;
-	update_wake(context->update, core->now_ms + SWITCH_LOOK_MS);
+	update_wake(context->update, core->now_ms + RESULT_LOOK_MS);
 	return true;
-}
-
-/* The job of an earlier agent can still succeed. Only a switch that hangs is not waited for. */
-static bool waits_for_stray_job(struct vm_context *context)
-{
-	return context->local->job && (!context->local->switch_ms || waits_for_copy(context));
 }
 
 static void copying_source(struct vm_context *context)
@@ -615,7 +615,9 @@ static void copying_source(struct vm_context *context)
 		report_unfit_move(context, done);
 		return;
 	}
-	if (done || (context->vm->cancel && !waits_for_stray_job(context))) {
+	/* libvirt's job outlives the agent's call, and can still succeed. */
+	if ((done || context->vm->cancel) &&
+	    !(context->local->job && waits_for_result(context, RESULT_GRACE_MS))) {
 		exec_report(context, SAYS(MOVE_FAILED),
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
 				    ? CAUSE(HOPELESS)
@@ -733,7 +735,7 @@ static void phase_go(struct vm_context *context)
  * A libvirtd that is stopped or restarted first ends what it has begun, for up to half a minute,
  * and so the move. The agent knows when that is over, and whether the source has handed over. One
  * that hangs would let the guest stand still at the end of the copy, for as long as it hangs: so
- * the destination is to drop that before it is complete.
+ * the destination is to drop that before it is complete, as it may be once the guest is paused.
  */
 static void copying_without_libvirt(struct vm_context *context)
 {
@@ -743,7 +745,8 @@ static void copying_without_libvirt(struct vm_context *context)
 		return;
 	if (is_absent(context))
 		source_gone(context, done);
-	else if ((!done || done->code != WIRE__AGENT_REPLY__CODE__OK) && !waits_for_copy(context))
+	else if ((!done || done->code != WIRE__AGENT_REPLY__CODE__OK) &&
+		 !waits_for_result(context, context->local->was_running ? 0 : RESULT_GRACE_MS))
 		exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN),
 			    context->core->executor->facts->agent_reason);
 }
@@ -808,9 +811,18 @@ static void save_over(struct vm_context *context, const struct exec_done *done)
 		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), result_text(context, done));
 }
 
-/* No result by its deadline is no end, nor is a connection to libvirt that was lost. */
+/*
+ * No result by its deadline is no end, nor is a connection to libvirt that was lost, or an image
+ * that the agent could not look at.
+ */
 static bool may_save_on(const struct vm_context *context, const struct exec_done *done)
 {
+	bool is_unread = done->code == WIRE__AGENT_REPLY__CODE__FAILED ||
+			 done->code == WIRE__AGENT_REPLY__CODE__REFUSED;
+
+	if (is_unread && is_absent(context) && context->local->cause != CAUSE(GUEST_SHUTDOWN) &&
+	    done->at_ms < context->local->state_ms + IMAGE_GRACE_MS)
+		return true;
 	return done->code == WIRE__AGENT_REPLY__CODE__TIMEOUT ||
 	       (done->code != WIRE__AGENT_REPLY__CODE__OK && context->local->job);
 }

@@ -40,3 +40,16 @@ for side in from to; do
 		arrives
 	done
 done
+
+# A request that the daemon has made on old news would be carried out when the agent wakes.
+note "the destination's agent stalls while the last pages arrive"
+unread() { lab exec "$to" ss -Hxp | awk -v pid="pid=$agent," '$1 == "u_seq" && index($0, pid) { n += $3 } END { print n + 0 }'; }
+is_agent_asked() { (($(unread) > unread_before)) || ! lab exec "$to" test -e "/proc/$agent"; }
+switch_over
+agent=$(lab exec "$to" pgrep -of '^[^ ]*clusterd-agent-vm')
+done_ lab exec "$to" kill -STOP "$agent"
+limit_s=150 until_true "the source has ended" no_qemu "$from" $name
+unread_before=$(unread)
+until_true "the daemon has asked its agent" is_agent_asked
+lab exec "$to" kill -CONT "$agent" || true
+arrives

@@ -339,8 +339,11 @@ static void test_resumed_by_hand(void)
 	expect_moved(world, "n1: web1 ends\n");
 }
 
-/* The copy is complete and unreported, libvirt is about to end the source, and its agent is new. */
-static struct world *at_stray_switch(void)
+/* Why the source, which has no result from libvirt, would report a failure. */
+enum doubt { BY_CANCEL, BY_HANG, BY_PASSING_HANG, DOUBTS };
+
+/* The copy is complete and unreported, and libvirt is about to end the source. */
+static struct world *at_switch(const char *reason)
 {
 	struct world *world = copied_slowly();
 
@@ -349,50 +352,64 @@ static struct world *at_stray_switch(void)
 	while (world_runs(world, "web1") && world_step(world))
 		;
 	host_set_domain(world->machines[1].host, world_vm(world, "web1")->id,
-			WIRE__DOMAIN_NEWS__STATE__PAUSED, "migration", true);
-	world_kill_agent(world, 1);
-	world_settle(world, 2000);
-	CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
+			WIRE__DOMAIN_NEWS__STATE__PAUSED, reason, true);
 	return world;
 }
 
-static void give_reason_to_fail(struct world *world, bool by_cancel)
+static void raise_doubt(struct world *world, enum doubt doubt)
 {
-	if (by_cancel)
+	if (doubt == BY_CANCEL) {
+		world_kill_agent(world, 1);
 		world_cancel(world, "web1");
-	else
+	} else {
 		world_hang_libvirt(world, 1, true);
+	}
+	world_settle(world, 5000);
+	if (doubt == BY_PASSING_HANG)
+		world_hang_libvirt(world, 1, false);
+	world_settle(world, 5000);
+	CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
 }
 
 static void test_failure_at_switch(void)
 {
-	for (unsigned i = 0; i < 4; i++) {
-		struct world *world = at_stray_switch();
-		bool by_cancel = i & 1, is_destination_away = i & 2;
+	for (unsigned i = 0; i < 2 * DOUBTS; i++) {
+		struct world *world = at_switch(i % 2 ? "user" : "migration");
 
-		if (is_destination_away)
-			world_stop_agent(world, 2);
-		world_settle(world, is_destination_away ? 40000 : 0);
-		give_reason_to_fail(world, by_cancel);
-		world_settle(world, 5000);
-		CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
+		raise_doubt(world, (enum doubt)(i / 2));
 		world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
 		world_hang_libvirt(world, 1, false);
 		world_silence_agent(world, 2, false);
-		if (is_destination_away)
-			world_start_agent(world, 2);
 		expect_moved(world, "n1: web1 ends\nn2: web1 runs\n");
+	}
+}
+
+/* However long the destination was away, it has time to report its copy. */
+static void test_destination_returns(void)
+{
+	for (enum doubt doubt = 0; doubt < DOUBTS; doubt++) {
+		struct world *world = at_switch("migration");
+
+		raise_doubt(world, doubt);
+		world_stop_agent(world, 2);
+		world_settle(world, 40000);
+		CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
+		world_silence_agent(world, 2, false);
+		world_start_agent(world, 2);
+		world_settle(world, 5000);
+		world_hang_libvirt(world, 1, false);
+		expect_moved(world, "n1: web1 handed over\nn2: web1 runs\n");
 	}
 }
 
 /* The source may be waiting for a destination that hangs, whose end then frees the guest. */
 static void test_switch_never_ends(void)
 {
-	for (unsigned by_cancel = 0; by_cancel < 2; by_cancel++) {
-		struct world *world = at_stray_switch();
+	for (unsigned i = 0; i < 2 * DOUBTS; i++) {
+		struct world *world = at_switch(i % 2 ? "user" : "migration");
 
-		give_reason_to_fail(world, by_cancel);
-		world_settle(world, 35000);
+		raise_doubt(world, (enum doubt)(i / 2));
+		world_settle(world, 25000);
 		CU_ASSERT_NOT_EQUAL(phase(world), PHASE(COPYING));
 		world_free(world);
 	}
@@ -408,6 +425,7 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "arrival_forgotten", test_arrival_forgotten },
 	  { "resumed_by_hand", test_resumed_by_hand },
 	  { "failure_at_switch", test_failure_at_switch },
+	  { "destination_returns", test_destination_returns },
 	  { "switch_never_ends", test_switch_never_ends },
 	  { "copy_stays_unfit", test_copy_stays_unfit },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })

@@ -170,6 +170,8 @@ static void test_stall(void)
 		while (world_now(world) < until_ms)
 			if (!world_step(world))
 				world_tick(world);
+		if (!is_long)
+			TRACE_EXPECT(world, "n1: web1 cannot be called back\n");
 		expect_end(world, is_long);
 	}
 }

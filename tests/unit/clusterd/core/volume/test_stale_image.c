@@ -253,6 +253,28 @@ static void test_late_save_ends(void)
 	world_free(world);
 }
 
+/* The guest is saved, but the agent cannot tell: for some seconds, or for good. */
+static void test_late_save_unread(void)
+{
+	for (unsigned lasts = 0; lasts < 2; lasts++) {
+		struct world *world = begin();
+
+		world_save_slowly(world, true);
+		world_move(world, "db", 2, QUICK);
+		while (world_images(world) == 0 && world_step(world))
+			;
+		world_save_ends(world, "db");
+		world_fail_saves(world, "its memory image cannot be read");
+		world_settle(world, lasts ? 40000 : 10000);
+		world_fail_saves(world, NULL);
+		world_settle(world, 10000);
+		CU_ASSERT_PTR_NOT_NULL(
+			strstr(world_story(world), lasts ? "db starts" : "n2: db restored"));
+		CLEAN(world);
+		world_free(world);
+	}
+}
+
 /* Not every node sees it, or can remove it: one that does is found. */
 static void test_other_node(void)
 {
@@ -352,5 +374,6 @@ UNIT_MAIN("clusterd/core/volume/stale_image", { "moved", test_moved }, { "stoppe
 	  { "no_node_left", test_no_node_left },
 	  { "source_dies", test_source_dies }, { "late_save", test_late_save },
 	  { "late_save_ends", test_late_save_ends }, { "other_node", test_other_node },
+	  { "late_save_unread", test_late_save_unread },
 	  { "failing", test_failing }, { "crashes", test_crashes },
 	  { "agents_end", test_agents_end }, { "deaths", test_deaths })
