@@ -76,6 +76,7 @@ struct host {
 	uint64_t lun_mib;
 	const char *complaint;	/* of its volume, which works */
 	uint64_t pulse; /* nodes whose heartbeats move there */
+	bool is_stalled;
 };
 
 struct host *host_new(void *world, unsigned node)
@@ -149,6 +150,11 @@ void host_save_slowly(struct host *host, bool yes)
 void host_copy_slowly(struct host *host, bool yes)
 {
 	host->slow_copies = yes;
+}
+
+void host_stall_agent(struct host *host, bool yes)
+{
+	host->is_stalled = yes;
 }
 
 void host_unready(struct host *host, const char *name)
@@ -1422,7 +1428,7 @@ static bool can_act(struct host *host, const struct waiting *waiting)
 {
 	struct host *to;
 
-	if (!waiting->id)
+	if (!waiting->id || (host->is_stalled && !is_of_volume(waiting)))
 		return false;
 	if (!host->agent || host->closed)
 		return can_act_closed(host, waiting);

@@ -17,6 +17,7 @@ enum {
 	LOOK_MS = 1000,
 	BLIND_MS = 5000, /* without a look for so long, nobody has tried to mend the stream */
 	LAST_PAGES_MS = 10000, /* they may still be on their way when the source is gone */
+	PROGRESS_MS = 5000,    /* for an agent that answers again to report the progress */
 	LAST_LOOK_MS = 120000, /* long enough for a silent agent to be replaced */
 };
 
@@ -54,15 +55,6 @@ static uint64_t stall_limit_ms(const struct vm_context *context)
 	return state_setting_number(context->core->state, SET_MIGRATION_POSTCOPY_STALL_S) * 1000;
 }
 
-/* The limit is kept here, because any call of the agent may hang with the guest. */
-static bool has_stalled(struct vm_context *context)
-{
-	const Wire__Progress *progress = core_progress(context->core, context->vm->id);
-
-	return context->local->state != STATE(RUNNING) &&
-	       has_waited(context, progress ? progress->done : 0, stall_limit_ms(context));
-}
-
 static bool is_split(const struct local_vm *local)
 {
 	return local->reason && strncmp(local->reason, "postcopy", strlen("postcopy")) == 0;
@@ -76,6 +68,20 @@ static bool doubts_agent(const struct vm_context *context)
 
 	return is_split(context->local) && context->core->now_ms >= due_ms &&
 	       (!look || look->at_ms < due_ms);
+}
+
+/* The limit is kept here, because any call of the agent may hang with the guest. */
+static bool has_stalled(struct vm_context *context)
+{
+	const Wire__Progress *progress = core_progress(context->core, context->vm->id);
+	const struct exec_done *look = exec_done(context, ASK_CANCEL);
+	uint64_t sent = progress ? progress->done : 0, limit_ms = stall_limit_ms(context);
+
+	if (context->local->state == STATE(RUNNING) || !has_waited(context, sent, limit_ms))
+		return false;
+	if (!is_split(context->local) || has_waited(context, sent, limit_ms / 2 + LAST_LOOK_MS))
+		return true;
+	return look && !doubts_agent(context) && context->core->now_ms >= look->at_ms + PROGRESS_MS;
 }
 
 /* News that the guest runs here may be old. Only the agent's answer shows that it never left. */

@@ -196,6 +196,21 @@ static void test_destination_has_booted(void)
 	world_free(world);
 }
 
+/* No progress is reported for longer than the limit, but only because the agent stands still. */
+static void test_source_agent_stalls(void)
+{
+	for (unsigned is_flowing = 0; is_flowing < 2; is_flowing++) {
+		struct world *world = switched();
+
+		world_set_cluster(world, "migration.postcopy_stall_s", "10");
+		host_stall_agent(world->machines[1].host, true);
+		world_settle(world, 20000);
+		host_stall_agent(world->machines[1].host, false);
+		world_settle(world, is_flowing ? 2000 : 10000);
+		expect_end(world, !is_flowing);
+	}
+}
+
 static void test_last_page_unseen(void)
 {
 	for (unsigned knows_copy = 0; knows_copy < 2; knows_copy++) {
@@ -219,4 +234,5 @@ UNIT_MAIN("clusterd/core/vm/postcopy",
 	  { "source dies after the last page", test_source_dies_after_the_last_page },
 	  { "destination has booted", test_destination_has_booted },
 	  { "last page unseen", test_last_page_unseen },
+	  { "the source's agent stalls", test_source_agent_stalls },
 	  { "stall", test_stall })
