@@ -208,8 +208,9 @@ class Soak:
                 raise Wrong(f"{strike.node} has no {strike.kind} to kill")
         finally:
             armed.heal()
-        if strike.kind == "agent":
-            wait_for(f"{strike.node} has a new agent", lambda: armed.find() not in (None, victim), pause_s=2 * POLL_S)
+        # Until the cluster has heard of the death, the node still looks well.
+        if victim:
+            wait_for(f"{strike.node} has a new {strike.kind}", lambda: armed.find() not in (None, victim), pause_s=2 * POLL_S)
         wait_for(f"{strike.node} recovers from {strike}", lambda: self.lab.is_well(strike.node), pause_s=2 * POLL_S)
 
     def is_fault_due(self) -> bool:
