@@ -507,6 +507,8 @@ uint32_t exec_stop_timeout_ms(const struct vm_context *context);
 bool exec_stop_is_patient(const struct vm_context *context);
 void exec_ask_stop(struct vm_context *context);
 void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_request kind);
+/* Sends a simple request, unless its slot is busy or it was answered a moment ago. */
+void exec_ask_once(struct vm_context *context, unsigned slot, enum exec_request kind);
 void exec_ask_migrate(struct vm_context *context);
 void exec_ask_hand_over(struct vm_context *context);
 void exec_ask_save(struct vm_context *context);

@@ -23,15 +23,13 @@ enum {
 
 static void end_copy(struct vm_context *context)
 {
-	if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_KILL))
-		exec_ask_simple(context, SLOT_SIDE, ASK_KILL);
+	exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
 /* A cancel does nothing to a guest that has left its source, but makes the agent look. */
 static void ask_for_look(struct vm_context *context)
 {
-	if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_CANCEL))
-		exec_ask_simple(context, SLOT_SIDE, ASK_CANCEL);
+	exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 }
 
 /* Counts only time in which this node could act. */

@@ -418,6 +418,12 @@ void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_reques
 	}
 }
 
+void exec_ask_once(struct vm_context *context, unsigned slot, enum exec_request kind)
+{
+	if (!exec_busy(context, slot) && !exec_too_soon(context, kind))
+		exec_ask_simple(context, slot, kind);
+}
+
 void exec_ask_migrate(struct vm_context *context)
 {
 	Wire__DomMigrate *migrate = make_migrate(context->core, context->vm, context->vm->to);

@@ -104,12 +104,6 @@ static bool paused_by_move(const struct vm_context *context)
 	return false;
 }
 
-static void ask_once(struct vm_context *context, unsigned slot, enum exec_request kind)
-{
-	if (!exec_busy(context, slot) && !exec_too_soon(context, kind))
-		exec_ask_simple(context, slot, kind);
-}
-
 /* A copy that has no part in the phase: away with it, and say so. */
 static void no_part(struct vm_context *context)
 {
@@ -118,7 +112,7 @@ static void no_part(struct vm_context *context)
 			exec_report_absent(context, CAUSE(KILLED), MSG_VM_REMOVED_COPY);
 		return;
 	}
-	ask_once(context, SLOT_SIDE, ASK_KILL);
+	exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
 /* ------------------------------------------------------------------ start, run, stop */
@@ -230,7 +224,7 @@ static void phase_starting(struct vm_context *context)
 	}
 	if (!is_absent(context)) {
 		/* Half made by an agent that died: begin again from nothing. */
-		ask_once(context, SLOT_SIDE, ASK_KILL);
+		exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 		return;
 	}
 	if (may_run_elsewhere(context) || !has_leases(context))
@@ -277,7 +271,7 @@ static void run_running(struct vm_context *context)
 	const Wire__Vm *vm = context->vm;
 
 	if (vm->wanted == WIRE__VM__WANTED__PAUSED) {
-		ask_once(context, SLOT_MAIN, ASK_PAUSE);
+		exec_ask_once(context, SLOT_MAIN, ASK_PAUSE);
 		return;
 	}
 	if (vm->seen != WIRE__VM__SEEN__ACTIVE || vm->unpause || looked_for(context) ||
@@ -333,7 +327,7 @@ static void run_paused(struct vm_context *context)
 	if (context->local->dropped != vm->generation && vm->wanted == WIRE__VM__WANTED__RUNNING &&
 	    !has_reason(context, GUEST_UNRESPONSIVE) &&
 	    (vm->unpause || paused_by_move(context)) && !stays_crashed(context)) {
-		ask_once(context, SLOT_MAIN, ASK_RESUME);
+		exec_ask_once(context, SLOT_MAIN, ASK_RESUME);
 		return;
 	}
 	if (vm->seen != WIRE__VM__SEEN__SUSPENDED || strcmp(vm->seen_reason, reason) != 0 ||
@@ -496,7 +490,7 @@ static void phase_stopping(struct vm_context *context)
 	if (exec_stop_is_patient(context) && !context->vm->force && !context->vm->overdue)
 		tell_overdue(context);
 	if (context->vm->force && !ends_with_bitmaps(context))
-		ask_once(context, SLOT_SIDE, ASK_KILL);
+		exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 	else if (!stop_waits_for_images(context) && !exec_busy(context, SLOT_MAIN) &&
 		 !exec_too_soon(context, ASK_STOP))
 		exec_ask_stop(context);
@@ -596,7 +590,7 @@ static void copying_source(struct vm_context *context)
 	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
 
 	if (context->vm->cancel && exec_busy(context, SLOT_MAIN))
-		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	if (exec_busy(context, SLOT_MAIN))
 		return;
 	if (is_absent(context)) {
@@ -626,7 +620,7 @@ static void copying_source(struct vm_context *context)
 		return;
 	}
 	if (context->local->job)
-		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else if (exec_carry_is_ready(context))
 		exec_ask_migrate(context);
 }
@@ -656,7 +650,7 @@ static void doubt_last_copy(struct vm_context *context)
 	if (is_absent(context) && (is_hopeless || code == WIRE__AGENT_REPLY__CODE__ABSENT)) {
 		exec_report_absent(context, CAUSE(INCOMING_LOST), MSG_VM_COPY_GONE);
 	} else if (is_hopeless) {
-		ask_once(context, SLOT_SIDE, ASK_KILL);
+		exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 	} else if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_CANCEL)) {
 		context->local->alone_looks += code != WIRE__AGENT_REPLY__CODE__TIMEOUT;
 		exec_ask_simple(context, SLOT_SIDE, ASK_CANCEL);
@@ -668,7 +662,7 @@ static void copying_destination(struct vm_context *context)
 	struct local_vm *local = context->local;
 
 	if (local->opened == DISKS_OTHER) {
-		ask_once(context, SLOT_SIDE, ASK_KILL);
+		exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 		return;
 	}
 	if (copy_is_complete(context) &&
@@ -679,7 +673,7 @@ static void copying_destination(struct vm_context *context)
 	}
 	if (context->vm->owner != 0)
 		return;
-	/* Somebody has resumed the only copy by hand. */
+	/* The only copy was resumed by hand. */
 	if (domain_is(context, STATE(RUNNING)) && !local->job) {
 		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");
 		return;
@@ -781,7 +775,7 @@ static void phase_resuming(struct vm_context *context)
 		/* The guest is here and is to stay paused: it does not run even for a moment. */
 		exec_report(context, SAYS(RUNNING), CAUSE(UNKNOWN), "");
 	else
-		ask_once(context, SLOT_MAIN, ASK_RESUME);
+		exec_ask_once(context, SLOT_MAIN, ASK_RESUME);
 }
 
 static void phase_aborting(struct vm_context *context)
@@ -793,9 +787,9 @@ static void phase_aborting(struct vm_context *context)
 	if (is_absent(context))
 		exec_report_absent(context, context->local->cause, result_text(context, NULL));
 	else if (context->local->job)
-		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else if (paused_by_move(context) && context->vm->wanted == WIRE__VM__WANTED__RUNNING)
-		ask_once(context, SLOT_MAIN, ASK_RESUME);
+		exec_ask_once(context, SLOT_MAIN, ASK_RESUME);
 }
 
 /* ------------------------------------------------------------------ quick migration */
@@ -841,7 +835,7 @@ static void end_save(struct vm_context *context, const struct exec_done *done)
 	if (exec_busy(context, SLOT_SIDE))
 		return;
 	if (!is_absent(context) && (!asked || context->local->job))
-		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else if (domain_is(context, STATE(RUNNING)) || domain_is(context, STATE(PAUSED)))
 		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN),
 			    done->text && *done->text ? done->text : MSG_VM_SAVE_TIMEOUT);
@@ -859,7 +853,7 @@ static void phase_saving(struct vm_context *context)
 	}
 	if (exec_busy(context, SLOT_MAIN)) {
 		if (context->vm->cancel)
-			ask_once(context, SLOT_SIDE, ASK_CANCEL);
+			exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 		return;
 	}
 	if (tell_backup_ended(context, done))
@@ -869,7 +863,7 @@ static void phase_saving(struct vm_context *context)
 	else if (done)
 		save_over(context, done);
 	else if (context->local->job)
-		ask_once(context, SLOT_SIDE, ASK_CANCEL);
+		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else
 		exec_ask_save(context);
 }
@@ -893,7 +887,7 @@ static void phase_restoring(struct vm_context *context)
 	else if (is_absent(context))
 		exec_report_absent(context, CAUSE(START_FAILED), result_text(context, done));
 	else
-		ask_once(context, SLOT_SIDE, ASK_KILL);
+		exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
 /* ------------------------------------------------------------------ */
@@ -965,7 +959,7 @@ void exec_run(struct vm_context *context)
 		 * moved: its holder reports that.
 		 */
 		if (here && volume_cuts_off(context->core->state, vm, context->core->node))
-			ask_once(context, SLOT_SIDE, ASK_KILL);
+			exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 		else if (here && !(vm->look && vm->n_maybe))
 			exec_report(context, SAYS(PRESENT), CAUSE(UNKNOWN), "");
 		else if (!here && looked_for(context) && !exec_look_waits_for_rest(context))
