@@ -62,9 +62,9 @@ static bool is_split(const struct local_vm *local)
 static bool doubts_agent(const struct vm_context *context)
 {
 	const struct exec_done *look = exec_done(context, ASK_CANCEL);
-	uint64_t due_ms = context->local->postcopy.moved_ms + stall_limit_ms(context) / 2;
+	uint64_t due_ms = context->local->postcopy.moved_ms + stall_limit_ms(context);
 
-	return is_split(context->local) && context->core->now_ms >= due_ms &&
+	return context->local->state != STATE(RUNNING) && context->core->now_ms >= due_ms &&
 	       (!look || look->at_ms < due_ms);
 }
 
@@ -77,7 +77,7 @@ static bool has_stalled(struct vm_context *context)
 
 	if (context->local->state == STATE(RUNNING) || !has_waited(context, sent, limit_ms))
 		return false;
-	if (!is_split(context->local) || has_waited(context, sent, limit_ms / 2 + LAST_LOOK_MS))
+	if (has_waited(context, sent, limit_ms + LAST_LOOK_MS))
 		return true;
 	return look && !doubts_agent(context) && context->core->now_ms >= look->at_ms + PROGRESS_MS;
 }

@@ -165,13 +165,11 @@ static void test_stall(void)
 {
 	for (unsigned is_long = 0; is_long < 2; is_long++) {
 		struct world *world = switched();
-		uint64_t until_ms = world_now(world) + (is_long ? 245000 : 230000);
+		uint64_t until_ms = world_now(world) + (is_long ? 250000 : 230000);
 
 		while (world_now(world) < until_ms)
 			if (!world_step(world))
 				world_tick(world);
-		if (!is_long)
-			TRACE_EXPECT(world, "n1: web1 cannot be called back\n");
 		expect_end(world, is_long);
 	}
 }
@@ -199,10 +197,12 @@ static void test_destination_has_booted(void)
 /* No progress is reported for longer than the limit, but only because the agent stands still. */
 static void test_source_agent_stalls(void)
 {
-	for (unsigned is_flowing = 0; is_flowing < 2; is_flowing++) {
+	for (unsigned i = 0; i < 4; i++) {
 		struct world *world = switched();
+		bool is_flowing = i % 2;
 
 		world_set_cluster(world, "migration.postcopy_stall_s", "10");
+		world_settle(world, i / 2 * 7000);
 		host_stall_agent(world->machines[1].host, true);
 		world_settle(world, 20000);
 		host_stall_agent(world->machines[1].host, false);
