@@ -12,6 +12,7 @@
 #include "agents/vm/device/tpm_keeper.h"
 #include "agents/vm/device/tpm_stand_in.h"
 #include "agents/vm/vm.h"
+#include "migrate/libvirt/departure.h"
 #include "wire/json.h"
 #include "wire/message.h"
 
@@ -46,6 +47,7 @@ int main(int argc, char **argv)
 	}
 	signal(SIGPIPE, SIG_IGN);
 	tpm_stand_in_relieve();
+	departure_thaw_all();
 	r = agent_run(argv[2], has_key ? argv[4] : NULL);
 	if (r < 0)
 		fprintf(stderr, "agent kind=vm ended reason=\"%s\"\n", strerror(-r));

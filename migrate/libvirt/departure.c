@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "migrate/libvirt/departure.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,8 @@
 enum { LINE_ID, LINE_PID, LINE_FROM, LINE_LOG, LINE_RECORD, LINE_RESULT, LINES };
 
 #define CONFIRMED "handed over"
+
+DEFINE_CLEANUP(DIR *, closedir);
 
 const char *departure_notes = "/run/clusterd-departures";
 
@@ -109,6 +113,29 @@ void departure_seen(const char *uuid, int libvirt_id)
 	    (!line_is(note.lines[LINE_ID], libvirt_id) ||
 	     (qemu_process_find(uuid, &pid) == 0 && !line_is(note.lines[LINE_PID], (int)pid))))
 		departure_forget(uuid);
+}
+
+static void thaw_noted(const char *uuid)
+{
+	struct note note;
+	uint64_t noted;
+	pid_t pid;
+
+	read_note(uuid, &note);
+	if (!note.lines[LINE_PID] || text_parse_uint(note.lines[LINE_PID], 1, INT_MAX, &noted) < 0)
+		return;
+	/* Most notes are of guests that have left, and need no search of /proc. */
+	if (kill((pid_t)noted, 0) == 0 && qemu_process_find(uuid, &pid) == 0 && pid == (pid_t)noted)
+		kill(pid, SIGCONT);
+}
+
+void departure_thaw_all(void)
+{
+	_cleanup_(closedirp) DIR *dir = opendir(departure_notes);
+	const struct dirent *entry;
+
+	while (dir && (entry = readdir(dir)))
+		thaw_noted(entry->d_name);
 }
 
 bool departure_is_confirmed(const char *uuid)

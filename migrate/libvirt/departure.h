@@ -28,6 +28,11 @@ void departure_confirm(const char *uuid);
 /* The guest is here with that id of libvirt; a note of an earlier life is removed. */
 void departure_seen(const char *uuid, int libvirt_id);
 void departure_forget(const char *uuid);
+/*
+ * Continues the process of each note. An agent may have died while a hand-over had it stopped, and
+ * libvirt's answers about that guest would then hang.
+ */
+void departure_thaw_all(void);
 
 /* Has its last migration ended it here, or will libvirt end it, whatever happens? */
 bool departure_is_confirmed(const char *uuid);

@@ -185,7 +185,6 @@ static void handover_end_source(int pidfd, pid_t pid, const struct handover *h, 
 		outcome_set(ret, OUTCOME_TIMEOUT,
 			    "the source QEMU process was killed but has not exited yet");
 	} else {
-		qemu_process_thaw(pidfd);
 		outcome_set(ret, OUTCOME_RAN_ON,
 			    "the source QEMU process cannot be killed: %s", strerror(-r));
 	}
@@ -208,12 +207,6 @@ static bool handover_is_late(const struct handover *h, struct outcome *ret)
 			    "the source VM was left untouched: it was paused so long ago that "
 			    "libvirtd may have resumed it");
 	return true;
-}
-
-static void handover_leave_source(int pidfd, struct outcome *ret, const char *why)
-{
-	qemu_process_thaw(pidfd);
-	outcome_set(ret, OUTCOME_RAN_ON, "the source VM was left untouched: %s", why);
 }
 
 /* heard: libvirt takes the source for stopped by the move. */
@@ -240,13 +233,11 @@ static void end_source(int pidfd, pid_t pid, const struct handover *h, bool hear
 	if (!heard)
 		outcome_set(ret, OUTCOME_TIMEOUT,
 			    "libvirt did not report the state of the source VM");
-	if (!heard || handover_is_late(h, ret)) {
-		qemu_process_thaw(pidfd);
+	if (!heard || handover_is_late(h, ret))
 		return;
-	}
 	doubt = find_doubt(h, pid);
 	if (doubt)
-		handover_leave_source(pidfd, ret, doubt);
+		outcome_set(ret, OUTCOME_RAN_ON, "the source VM was left untouched: %s", doubt);
 	else
 		handover_end_source(pidfd, pid, h, ret);
 }
@@ -278,6 +269,7 @@ void handover_run(virConnectPtr conn, const struct handover *h, struct outcome *
 			    "libvirt does not report the source VM as paused by the migration");
 	else
 		end_source(pidfd, pid, h, true, ret);
+	qemu_process_thaw(pidfd);
 	close(pidfd);
 }
 

@@ -3,9 +3,11 @@
 #include "migrate/libvirt/departure.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "migrate/libvirt/qemu_process.h"
@@ -133,6 +135,31 @@ static void test_cut_off(void)
 	end();
 }
 
+static void test_thaw(void)
+{
+	struct final_status stopped = mark;
+
+	begin();
+	stopped.pid = fork();
+	CU_ASSERT_FATAL(stopped.pid >= 0);
+	while (stopped.pid == 0)
+		pause();
+	kill(stopped.pid, SIGSTOP);
+	waitpid(stopped.pid, NULL, WUNTRACED);
+	departure_begin(UUID, 7, &stopped);
+	/* The pid may belong to another program by now. */
+	departure_thaw_all();
+	CU_ASSERT_EQUAL(waitpid(stopped.pid, NULL, WCONTINUED | WNOHANG), 0);
+	qemu_pid = stopped.pid;
+	departure_thaw_all();
+	CU_ASSERT_EQUAL(waitpid(stopped.pid, NULL, WCONTINUED | WNOHANG), stopped.pid);
+	kill(stopped.pid, SIGKILL);
+	waitpid(stopped.pid, NULL, 0);
+	qemu_pid = 0;
+	end();
+}
+
 UNIT_MAIN("migrate/libvirt/departure", { "by the log", test_by_log },
 	  { "by the record", test_by_record }, { "by the agent", test_by_agent },
-	  { "same id", test_same_id }, { "replaced", test_replaced }, { "cut off", test_cut_off })
+	  { "same id", test_same_id }, { "replaced", test_replaced }, { "cut off", test_cut_off },
+	  { "thaw", test_thaw })
