@@ -21,6 +21,7 @@
 #include "base/mem.h"
 #include "domain/device/tpm.h"
 #include "domain/hardware.h"
+#include "migrate/libvirt/arrival.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/hotplug.h"
 #include "migrate/libvirt/lifecycle.h"
@@ -581,6 +582,11 @@ static void do_simply(struct request *request, struct libvirt_connection *link,
 	else
 		power(conn, request->guest->uuid, &outcome);
 	lifecycle_request_finish(request, link, &outcome);
+}
+
+void vm_do_drop_arrival(struct request *request, struct libvirt_connection *link)
+{
+	do_simply(request, link, arrival_drop);
 }
 
 void vm_do_pause(struct request *request, struct libvirt_connection *link)

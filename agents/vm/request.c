@@ -138,6 +138,7 @@ static const struct handler {
 	{ WIRE__AGENT_REQUEST__BODY_MIGRATE, POOL_LONG, true, false, vm_do_migrate },
 	{ WIRE__AGENT_REQUEST__BODY_CANCEL, POOL_SHORT, true, false, vm_do_cancel },
 	{ WIRE__AGENT_REQUEST__BODY_HAND_OVER, POOL_SHORT, true, true, vm_do_hand_over },
+	{ WIRE__AGENT_REQUEST__BODY_DROP_ARRIVAL, POOL_SHORT, true, false, vm_do_drop_arrival },
 	{ WIRE__AGENT_REQUEST__BODY_CARRY, POOL_LONG, true, true, vm_do_carry },
 	{ WIRE__AGENT_REQUEST__BODY_SAVE, POOL_LONG, true, false, vm_do_save },
 	{ WIRE__AGENT_REQUEST__BODY_RESTORE, POOL_LONG, true, false, vm_do_restore },

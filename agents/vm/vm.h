@@ -389,6 +389,7 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 void vm_do_start(struct request *request, struct libvirt_connection *link);
 void vm_do_stop(struct request *request, struct libvirt_connection *link);
 void vm_do_kill(struct request *request, struct libvirt_connection *link);
+void vm_do_drop_arrival(struct request *request, struct libvirt_connection *link);
 void vm_do_pause(struct request *request, struct libvirt_connection *link);
 void vm_do_resume(struct request *request, struct libvirt_connection *link);
 void vm_do_action(struct request *request, struct libvirt_connection *link);

@@ -735,6 +735,10 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 			 derived_name(source->state, vm->to));
 		return;
 	}
+	if (vm->drop == WIRE__VM__DROP__DROP_WANTED) {
+		snprintf(ret_detail, size, MSG_STUCK_DROP, derived_name(source->state, vm->to));
+		return;
+	}
 	if (is_not_resumed(source, vm)) {
 		snprintf(ret_detail, size, MSG_VM_NOT_RESUMED,
 			 derived_name(source->state, vm->owner));

@@ -45,7 +45,7 @@ static char *why_between_nodes(const struct view_source *source, const Wire__Vm 
 
 	/* The memory of a post-copy flows in these phases, under a time limit of its own. */
 	if (!(PHASE_IS(vm, GO) || PHASE_IS(vm, RESUMING) || PHASE_IS(vm, ABORTING) ||
-	      PHASE_IS(vm, CONSUMED)) ||
+	      PHASE_IS(vm, CONSUMED) || vm->drop) ||
 	    (vm->by_postcopy && !PHASE_IS(vm, RESUMING)) ||
 	    source->wall_ms < vm->since_ms + HAND_OVER_MS)
 		return NULL;

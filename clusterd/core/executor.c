@@ -530,7 +530,7 @@ static bool has_right(const struct core *core, const Wire__Vm *vm, const struct 
 		       is_asked(local, vm, ASK_RESTORE);
 	case RIGHT_INCOMING:
 		return vm->to == core->node && vm->phase == WIRE__VM__PHASE__COPYING &&
-		       is_boot_on_record(core);
+		       !vm->drop && is_boot_on_record(core);
 	}
 	return false;
 }

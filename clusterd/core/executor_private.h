@@ -33,6 +33,7 @@ enum exec_request {
 	ASK_RETRY,
 	ASK_SNAPSHOT,
 	ASK_CHECK,
+	ASK_DROP_ARRIVAL,
 };
 
 /*
@@ -114,6 +115,9 @@ struct local_vm {
 	uint64_t alone_generation, alone_ms;	/* it comes in and its source is gone: since when */
 	unsigned alone_looks;			/* since then, at a copy that was not complete */
 	uint64_t fails_generation, fails_ms;	/* when its move fails without a result */
+	uint64_t spared_generation;		/* its copy was found complete despite Vm.drop */
+	uint64_t kept_generation;		/* its source has refused the hand-over */
+	uint64_t unread_generation, unread_ms;	/* when its image first could not be read */
 	bool was_running;		/* by the last news that knew its state */
 	bool known;			/* since the agent's last inventory */
 	uint64_t watch;			/* the last Watch that named it; 0 = none of this agent */

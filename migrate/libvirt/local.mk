@@ -7,6 +7,8 @@
 
 noinst_LIBRARIES += %D%/libmigratelibvirt.a
 %C%_libmigratelibvirt_a_SOURCES = \
+	%D%/arrival.c \
+	%D%/arrival.h \
 	%D%/block_inactive.c \
 	%D%/block_inactive.h \
 	%D%/connection.c \
@@ -88,6 +90,7 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 EXTRA_DIST += %D%/README.md
 
 unit_tests += \
+	tests/unit/migrate/libvirt/test_arrival \
 	tests/unit/migrate/libvirt/test_block_inactive \
 	tests/unit/migrate/libvirt/test_disk_error \
 	tests/unit/migrate/libvirt/test_handover \

@@ -303,6 +303,7 @@ static const Wire__AgentRequest__BodyCase kinds[] = {
 	WIRE__AGENT_REQUEST__BODY_RESTORE, WIRE__AGENT_REQUEST__BODY_DROP_IMAGE,
 	WIRE__AGENT_REQUEST__BODY_WATCH, WIRE__AGENT_REQUEST__BODY_FENCE,
 	WIRE__AGENT_REQUEST__BODY_XML, WIRE__AGENT_REQUEST__BODY_CHANGE,
+	WIRE__AGENT_REQUEST__BODY_DROP_ARRIVAL,
 };
 
 static void put_request(struct buf *out, Wire__AgentRequest__BodyCase kind)

@@ -24,6 +24,7 @@
 #include "agents/vm/way_on.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "migrate/libvirt/arrival.h"
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/departure.h"
@@ -715,6 +716,11 @@ static void power(Wire__AgentRequest__BodyCase kind, const char *uuid, struct ou
 
 void lifecycle_keep_crashed(virConnectPtr conn, const char *uuid)
 {
+}
+
+void arrival_drop(virConnectPtr conn, const char *uuid, struct outcome *ret)
+{
+	power(WIRE__AGENT_REQUEST__BODY_DROP_ARRIVAL, uuid, ret);
 }
 
 void lifecycle_pause(virConnectPtr conn, const char *uuid, struct outcome *ret)

@@ -571,6 +571,16 @@ void host_close_libvirt(struct host *host, bool yes)
 }
 
 /* Calls to it end; what it was at it does not go on with. */
+void host_time_out(struct host *host)
+{
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+
+	reply.code = CODE(TIMEOUT);
+	for (size_t i = 0; i < ASKS; i++)
+		if (host->asks[i].id && !is_of_volume(&host->asks[i]))
+			world_reply(host->world, host->node, host->asks[i].id, &reply);
+}
+
 void host_hang_libvirt(struct host *host, bool yes)
 {
 	host->hung = yes;
@@ -858,12 +868,22 @@ static void do_cancel(struct host *host, struct waiting *waiting)
 	answer(host, waiting, exists(domain) ? CODE(OK) : CODE(ABSENT), "");
 }
 
+static void do_drop_arrival(struct host *host, struct waiting *waiting)
+{
+	struct domain_here *domain = find(host, waiting->request->domain->vm);
+
+	if (exists(domain) && domain->state != STATE(INCOMING))
+		answer(host, waiting, CODE(STILL_RUNS), "");
+	else
+		do_end(host, waiting, "dropped");
+}
+
 static void do_hand_over(struct host *host, struct waiting *waiting)
 {
 	struct domain_here *domain = find(host, waiting->request->domain->vm);
 
-	if (exists(domain) && domain->state == STATE(RUNNING)) {
-		answer(host, waiting, CODE(RAN_ON), "it runs");
+	if (exists(domain) && (domain->state == STATE(RUNNING) || host->fails[HOST_HAND_OVER])) {
+		answer(host, waiting, CODE(RAN_ON), host->fails[HOST_HAND_OVER] ?: "it runs");
 		return;
 	}
 	if (!exists(domain)) {
@@ -1355,6 +1375,9 @@ static void act_on(struct host *host, struct waiting *waiting)
 		break;
 	case WIRE__AGENT_REQUEST__BODY_KILL:
 		do_end(host, waiting, "killed");
+		break;
+	case WIRE__AGENT_REQUEST__BODY_DROP_ARRIVAL:
+		do_drop_arrival(host, waiting);
 		break;
 	case WIRE__AGENT_REQUEST__BODY_PAUSE:
 		do_set(host, waiting, STATE(PAUSED), "paused");

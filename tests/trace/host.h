@@ -18,7 +18,7 @@ struct host;
 
 enum host_act_kind {
 	HOST_START, HOST_MOVE, HOST_SAVE, HOST_STOP, HOST_RESTORE, HOST_DROP, HOST_CHANGE,
-	HOST_CHECK, HOST_ACTS
+	HOST_CHECK, HOST_HAND_OVER, HOST_ACTS
 };
 
 struct host *host_new(void *world, unsigned node);
@@ -50,6 +50,8 @@ void host_lack_libvirt(struct host *host, bool yes);	/* its next agent tells it 
 /* It ends, and first the moves that it has begun, but answers nobody any more; or is back. */
 void host_close_libvirt(struct host *host, bool yes);
 void host_hang_libvirt(struct host *host, bool yes);
+/* The agent answers its requests without a look at their guests, while libvirt works on. */
+void host_time_out(struct host *host);
 /* What is mounted in the volume's place is something else: there are no images in it. */
 void host_lose_volume(struct host *host, bool yes);
 /* The LUN takes nothing from it any more, with the key that it has, whatever the log says. */

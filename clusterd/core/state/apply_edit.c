@@ -62,6 +62,8 @@ static bool vm_settle(struct apply *apply, Wire__Vm *vm)
 				MSG_VM_STOPPED_IN_QUEUE);
 	if (vm->phase < WIRE__VM__PHASE__COPYING || vm->phase > WIRE__VM__PHASE__RESUMING)
 		vm->by_postcopy = false;
+	if (vm->phase != WIRE__VM__PHASE__COPYING)
+		vm->drop = WIRE__VM__DROP__NO_DROP;
 	apply_carries_settle(apply, vm);
 	apply_snapshots_settle(apply, vm);
 	apply_backup_settle(apply, vm);

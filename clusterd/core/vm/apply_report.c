@@ -19,6 +19,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "messages/backup.h"
 #include "messages/guest.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -527,6 +528,28 @@ static bool on_move_failed(struct apply *apply, const struct report *report)
 	return true;
 }
 
+static bool on_drop_wanted(struct apply *apply, const struct report *report)
+{
+	Wire__Vm *vm = report->vm;
+
+	if (!report->owner || vm->phase != PHASE(COPYING) || vm->by_postcopy || vm->drop)
+		return false;
+	vm->drop = WIRE__VM__DROP__DROP_WANTED;
+	vm->since_ms = apply->command->time_ms;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_STUCK_DROP_WANTED,
+		       node_name(apply->state, vm->from), node_name(apply->state, vm->to));
+	return true;
+}
+
+static bool on_dropped(struct apply *apply, const struct report *report)
+{
+	(void)apply;
+	if (!report->to || report->vm->drop != WIRE__VM__DROP__DROP_WANTED)
+		return false;
+	report->vm->drop = WIRE__VM__DROP__DROPPED;
+	return true;
+}
+
 static bool on_go_refused(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
@@ -703,6 +726,8 @@ static report_fn *const reports[] = {
 	[WIRE__VM_REPORT__WHAT__PRESENT] = on_present,
 	[WIRE__VM_REPORT__WHAT__READY] = on_ready,
 	[WIRE__VM_REPORT__WHAT__MOVE_FAILED] = on_move_failed,
+	[WIRE__VM_REPORT__WHAT__DROP_WANTED] = on_drop_wanted,
+	[WIRE__VM_REPORT__WHAT__DROPPED] = on_dropped,
 	[WIRE__VM_REPORT__WHAT__GO_REFUSED] = on_go_refused,
 	[WIRE__VM_REPORT__WHAT__OVERDUE] = on_overdue,
 	[WIRE__VM_REPORT__WHAT__FORGOTTEN] = on_forgotten,

@@ -391,6 +391,10 @@ void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_reques
 		request->kill->on_other_disk = context->local->opened == DISKS_OTHER &&
 					       context->vm->ran_on != context->core->node;
 		break;
+	case ASK_DROP_ARRIVAL:
+		request->body_case = WIRE__AGENT_REQUEST__BODY_DROP_ARRIVAL;
+		request->drop_arrival = wire_new(&wire__dom_drop_arrival__descriptor);
+		break;
 	case ASK_PAUSE:
 		request->body_case = WIRE__AGENT_REQUEST__BODY_PAUSE;
 		request->pause = wire_new(&wire__dom_pause__descriptor);

@@ -18,6 +18,7 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -33,7 +34,7 @@ enum { COMPLETE_GRACE_MS = 10000 };
 enum { COMPLETE_LOOKS = 60 };
 /* A move without a result is given so long to end, or its destination to report the copy. */
 enum { RESULT_GRACE_MS = 30000, RESULT_LOOK_MS = 1000 };
-/* After its guest is gone, the agent is asked for so long whether a save is complete. */
+/* An image that cannot be read after its guest is gone is asked for again for so long. */
 enum { IMAGE_GRACE_MS = 30000 };
 /* A source may report its handover so long after its guest is gone. */
 enum { WORD_GRACE_MS = 2000 };
@@ -507,7 +508,7 @@ static bool move_again(struct vm_context *context, const struct exec_done *done)
 	const struct local_vm *local = context->local;
 
 	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || context->vm->cancel ||
-	    !domain_is(context, STATE(RUNNING)) || local->moves >= MOVES_MAX ||
+	    context->vm->drop || !domain_is(context, STATE(RUNNING)) || local->moves >= MOVES_MAX ||
 	    done->at_ms >= local->moved_ms + MOVE_BEGINS_MS)
 		return false;
 	if (context->core->now_ms >= done->at_ms + MOVE_PAUSE_MS)
@@ -563,11 +564,8 @@ static void report_unfit_move(struct vm_context *context, const struct exec_done
 	exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN), text);
 }
 
-/*
- * A failure has the destination end its copy, and libvirt ends the source of a copy that is
- * complete. So without libvirt's result, none is reported while such a copy may be unreported.
- */
-static bool waits_for_result(struct vm_context *context, uint64_t grace_ms)
+/* libvirt gets time to end its job, and the destination to report a complete copy. */
+static bool is_in_grace(struct vm_context *context, uint64_t grace_ms)
 {
 	const struct core *core = context->core;
 	const Wire__Node *to = state_node(core->state, context->vm->to);
@@ -583,6 +581,38 @@ static bool waits_for_result(struct vm_context *context, uint64_t grace_ms)
 		return false;
 	update_wake(context->update, core->now_ms + RESULT_LOOK_MS);
 	return true;
+}
+
+/*
+ * A failure has the destination end its copy, and libvirt ends the source of a copy that is
+ * complete. So without libvirt's result, none is reported until the copy can no longer complete.
+ */
+static bool waits_for_result(struct vm_context *context, uint64_t grace_ms)
+{
+	if (context->vm->drop)
+		return context->vm->drop != WIRE__VM__DROP__DROPPED;
+	if (is_in_grace(context, grace_ms))
+		return true;
+	if (feature_level(context->core->state) < FEATURE_DROP_FIRST)
+		return false;
+	exec_report(context, SAYS(DROP_WANTED), CAUSE(UNKNOWN), "");
+	return true;
+}
+
+/* No news tells that a job has begun, so only a look after the call shows that none is left. */
+static bool may_have_job(const struct vm_context *context, const struct exec_done *done)
+{
+	const struct exec_done *look = exec_done(context, ASK_CANCEL);
+
+	return context->local->job ||
+	       (done && !done->has_news && !(look && look->has_news && look->at_ms >= done->at_ms));
+}
+
+static const char *move_failure_text(const struct vm_context *context, const struct exec_done *done)
+{
+	if (done)
+		return result_text(context, done);
+	return context->vm->cancel ? MSG_VM_CANCELLED : MSG_STUCK_NO_RESULT;
 }
 
 static void copying_source(struct vm_context *context)
@@ -610,16 +640,16 @@ static void copying_source(struct vm_context *context)
 		return;
 	}
 	/* libvirt's job outlives the agent's call, and can still succeed. */
-	if ((done || context->vm->cancel) &&
-	    !(context->local->job && waits_for_result(context, RESULT_GRACE_MS))) {
+	if ((done || context->vm->cancel || context->vm->drop) &&
+	    !(may_have_job(context, done) && waits_for_result(context, RESULT_GRACE_MS))) {
 		exec_report(context, SAYS(MOVE_FAILED),
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
 				    ? CAUSE(HOPELESS)
 				    : CAUSE(UNKNOWN),
-			    done ? result_text(context, done) : MSG_VM_CANCELLED);
+			    move_failure_text(context, done));
 		return;
 	}
-	if (context->local->job)
+	if (may_have_job(context, done))
 		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else if (exec_carry_is_ready(context))
 		exec_ask_migrate(context);
@@ -657,6 +687,26 @@ static void doubt_last_copy(struct vm_context *context)
 	}
 }
 
+/*
+ * Returns false once the agent has spared the copy. Even a copy that is known to be complete needs
+ * that answer, because an earlier agent may have left its process stopped.
+ */
+static bool drops_arrival(struct vm_context *context)
+{
+	const struct exec_done *done = exec_done(context, ASK_DROP_ARRIVAL);
+	struct local_vm *local = context->local;
+
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__STILL_RUNS)
+		local->spared_generation = context->vm->generation;
+	if (local->spared_generation == context->vm->generation && !is_absent(context))
+		return false;
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__OK)
+		exec_report(context, SAYS(DROPPED), CAUSE(UNKNOWN), "");
+	else
+		exec_ask_once(context, SLOT_SIDE, ASK_DROP_ARRIVAL);
+	return true;
+}
+
 static void copying_destination(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
@@ -665,6 +715,8 @@ static void copying_destination(struct vm_context *context)
 		exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 		return;
 	}
+	if (context->vm->drop == WIRE__VM__DROP__DROP_WANTED && drops_arrival(context))
+		return;
 	if (copy_is_complete(context) &&
 	    (local->opened == DISKS_SAME ||
 	     !domain_needs_disk_identity(context->vm->live ?: context->vm->essence))) {
@@ -701,6 +753,16 @@ static void phase_copying(struct vm_context *context)
 		no_part(context);
 }
 
+/* A refusal costs the copy, so it waits while libvirt or the agent may yet end the source. */
+static bool keeps_source(const struct vm_context *context, const struct exec_done *done)
+{
+	if (!done || done->code != WIRE__AGENT_REPLY__CODE__RAN_ON || !done->has_news ||
+	    exec_busy(context, SLOT_SIDE) || domain_is(context, STATE(UNKNOWN)) ||
+	    domain_is(context, STATE(SHUTTING)))
+		return false;
+	return domain_is(context, STATE(RUNNING)) || !context->local->job;
+}
+
 static void phase_go(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_HAND_OVER);
@@ -719,7 +781,10 @@ static void phase_go(struct vm_context *context)
 		source_gone(context, done);
 		return;
 	}
-	if (done && done->code == WIRE__AGENT_REPLY__CODE__RAN_ON)
+	/* A refusal that is on its way must not be followed by another hand-over. */
+	if (keeps_source(context, done))
+		context->local->kept_generation = context->vm->generation;
+	if (context->local->kept_generation == context->vm->generation)
 		exec_report(context, SAYS(GO_REFUSED), CAUSE(UNKNOWN), result_text(context, done));
 	else if (!exec_busy(context, SLOT_SIDE) && !exec_too_soon(context, ASK_HAND_OVER))
 		exec_ask_hand_over(context);
@@ -809,14 +874,20 @@ static void save_over(struct vm_context *context, const struct exec_done *done)
  * No result by its deadline is no end, nor is a connection to libvirt that was lost, or an image
  * that the agent could not look at.
  */
-static bool may_save_on(const struct vm_context *context, const struct exec_done *done)
+static bool may_save_on(struct vm_context *context, const struct exec_done *done)
 {
 	bool is_unread = done->code == WIRE__AGENT_REPLY__CODE__FAILED ||
 			 done->code == WIRE__AGENT_REPLY__CODE__REFUSED;
+	struct local_vm *local = context->local;
 
-	if (is_unread && is_absent(context) && context->local->cause != CAUSE(GUEST_SHUTDOWN) &&
-	    done->at_ms < context->local->state_ms + IMAGE_GRACE_MS)
-		return true;
+	if (is_unread && is_absent(context) && local->cause != CAUSE(GUEST_SHUTDOWN)) {
+		if (local->unread_generation != context->vm->generation) {
+			local->unread_generation = context->vm->generation;
+			local->unread_ms = done->at_ms;
+		}
+		if (done->at_ms < local->unread_ms + IMAGE_GRACE_MS)
+			return true;
+	}
 	return done->code == WIRE__AGENT_REPLY__CODE__TIMEOUT ||
 	       (done->code != WIRE__AGENT_REPLY__CODE__OK && context->local->job);
 }

@@ -358,6 +358,7 @@ static const struct kind {
 	[BODY(START)] = { job_start, true, true },
 	[BODY(STOP)] = { job_stop, true, false },
 	[BODY(KILL)] = { job_kill, false, false },
+	[BODY(DROP_ARRIVAL)] = { job_drop_arrival, true, false },
 	[BODY(PAUSE)] = { job_pause, true, false },
 	[BODY(RESUME)] = { job_resume, true, false },
 	[BODY(ACTION)] = { do_nothing, true, false },

@@ -102,6 +102,16 @@ void job_kill(struct host *host, struct job *job)
 	job_done(host, job, CODE(OK), "");
 }
 
+void job_drop_arrival(struct host *host, struct job *job)
+{
+	struct guest *guest = guest_find(host, job->request->domain->uuid);
+
+	if (guest_is_here(guest) && guest->state != STATE(INCOMING))
+		job_done(host, job, CODE(STILL_RUNS), "");
+	else
+		job_kill(host, job);
+}
+
 void job_pause(struct host *host, struct job *job)
 {
 	struct guest *guest = guest_find(host, job->request->domain->uuid);

@@ -129,6 +129,7 @@ void host_report_load_every(struct host *host, uint32_t ms);
 void job_start(struct host *host, struct job *job);
 void job_stop(struct host *host, struct job *job);
 void job_kill(struct host *host, struct job *job);
+void job_drop_arrival(struct host *host, struct job *job);
 void job_pause(struct host *host, struct job *job);
 void job_resume(struct host *host, struct job *job);
 void job_migrate(struct host *host, struct job *job);

@@ -45,6 +45,7 @@ static struct core *core_with(const Wire__Vm *given)
 	vm.wanted = given->wanted;
 	vm.overdue = given->overdue;
 	vm.by_postcopy = given->by_postcopy;
+	vm.drop = given->drop;
 	vm.stop_timeout_s = given->stop_timeout_s;
 	vm.essence = given->essence;
 	vm.drain = given->drain;
@@ -64,6 +65,7 @@ static void test_vms(void)
 	} cases[] = {
 		{ { RUNS }, 9999, NULL },
 		{ { PHASE(COPYING) }, 9999, NULL },
+		{ { PHASE(COPYING), .drop = WIRE__VM__DROP__DROP_WANTED }, 30, "or rejects its" },
 		{ { PHASE(GO) }, 29, NULL },
 		{ { PHASE(GO) }, 30, "clusterctl vm stop a --force" },
 		{ { PHASE(GO), .by_postcopy = true }, 9999, NULL },

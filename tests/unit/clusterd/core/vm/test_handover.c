@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/state/feature.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
@@ -415,6 +417,103 @@ static void test_switch_never_ends(void)
 	}
 }
 
+static void set_domain(struct world *world, unsigned node, Wire__DomainNews__State state,
+		       bool has_job)
+{
+	host_set_domain(world->machines[node].host, world_vm(world, "web1")->id, state,
+			"migration", has_job);
+}
+
+/* The source has given up on its libvirtd, and the destination's agent has not acted yet. */
+static struct world *given_up_by_source(void)
+{
+	struct world *world = copied_slowly();
+
+	world_settle(world, 2000);
+	world_raise_level(world, FEATURE_DROP_FIRST);
+	host_stall_agent(world->machines[2].host, true);
+	world_hang_libvirt(world, 1, true);
+	world_settle(world, 2000);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_STUCK_DROP_WANTED, "from=n1", "to=n2"), 1);
+	return world;
+}
+
+static void test_libvirtd_wakes(void)
+{
+	struct world *world = given_up_by_source();
+
+	set_domain(world, 2, WIRE__DOMAIN_NEWS__STATE__COMPLETE, false);
+	world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
+	world_hang_libvirt(world, 1, false);
+	host_stall_agent(world->machines[2].host, false);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_MIGRATION_FAILED), 0);
+	expect_moved(world, "n1: web1 ends\nn2: web1 runs\n");
+}
+
+static void test_copy_is_dropped(void)
+{
+	for (unsigned restarted = 0; restarted <= 2; restarted++) {
+		struct world *world = given_up_by_source();
+		char why[300];
+
+		CU_ASSERT_EQUAL(core_may_run(world_core(world, 2), world_vm(world, "web1")->uuid,
+					     RIGHT_INCOMING, why, sizeof(why)), 0);
+		if (restarted) {
+			world_kill_daemon(world, restarted);
+			world_start_daemon(world, restarted);
+		}
+		host_stall_agent(world->machines[2].host, false);
+		world_settle(world, 5000);
+		TRACE_EXPECT(world, "n2: web1 dropped\n");
+		world_hang_libvirt(world, 1, false);
+		settle(world);
+		TRACE_EXPECT(world, "");
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_MIGRATION_FAILED, "stays=n1"), 1);
+		world_copy_slowly(world, false);
+		world_move(world, "web1", 2, WIRE__VM_MOVE__HOW__LIVE);
+		expect_moved(world, "n1: web1 copies to n2\nn1: web1 handed over\nn2: web1 runs\n");
+	}
+}
+
+static void test_answer_without_look(void)
+{
+	struct world *world = copied_slowly();
+
+	host_stall_agent(world->machines[1].host, true);
+	host_time_out(world->machines[1].host);
+	world_settle(world, 5000);
+	TRACE_EXPECT(world, "");
+	world_settle(world, 30000);
+	TRACE_EXPECT(world, "n2: web1 killed\n");
+	world_free(world);
+}
+
+/* The agent cannot vouch for the source, whose libvirtd has yet to hear of the complete copy. */
+static struct world *refused_early(void)
+{
+	struct world *world = moved_to(PHASE(GO));
+
+	host_fail(world->machines[1].host, HOST_HAND_OVER, "its pause was not seen");
+	set_domain(world, 1, WIRE__DOMAIN_NEWS__STATE__PAUSED, true);
+	world_settle(world, 5000);
+	return world;
+}
+
+static void test_refusal_waits(void)
+{
+	struct world *world = refused_early();
+
+	world_copy_ends(world, "web1", 1, CAUSE(HANDED_OVER));
+	expect_moved(world, "n1: web1 ends\nn2: web1 runs\n");
+
+	world = refused_early();
+	set_domain(world, 1, WIRE__DOMAIN_NEWS__STATE__PAUSED, false);
+	settle(world);
+	CU_ASSERT_EQUAL(world_runs(world, "web1"), 1);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_KEPT), 1);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "source_boots", test_source_boots }, { "guest_ends", test_guest_ends },
 	  { "libvirt_ends_it", test_libvirt_ends_it }, { "agent_forgets", test_agent_forgets },
@@ -427,5 +526,8 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "failure_at_switch", test_failure_at_switch },
 	  { "destination_returns", test_destination_returns },
 	  { "switch_never_ends", test_switch_never_ends },
+	  { "libvirtd_wakes", test_libvirtd_wakes }, { "copy_is_dropped", test_copy_is_dropped },
+	  { "refusal_waits", test_refusal_waits },
+	  { "answer_without_look", test_answer_without_look },
 	  { "copy_stays_unfit", test_copy_stays_unfit },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })

@@ -5,7 +5,7 @@
 
 #include "clusterd/core/state/feature.h"
 #include "messages/volume.h"
-#include "tests/trace/world.h"
+#include "tests/trace/world_private.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
@@ -265,6 +265,10 @@ static void test_late_save_unread(void)
 			;
 		world_save_ends(world, "db");
 		world_fail_saves(world, "its memory image cannot be read");
+		/* The first read hangs before it fails, as on a soft NFS mount. */
+		host_stall_agent(world->machines[1].host, true);
+		world_settle(world, 45000);
+		host_stall_agent(world->machines[1].host, false);
 		world_settle(world, lasts ? 40000 : 10000);
 		world_fail_saves(world, NULL);
 		world_settle(world, 10000);

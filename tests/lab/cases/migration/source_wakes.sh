@@ -1,0 +1,51 @@
+# shellcheck shell=bash disable=SC2154
+# the source's libvirtd hangs in a migration, and may complete it after it was given up: the guest keeps its memory
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: long
+name=source-wakes
+add_on $name n2
+one_boot=$(boot $name)
+libvirtd=$(lab exec n2 cat /run/lab/libvirtd.pid)
+set_for_now migration.bandwidth_mib_s 8
+
+is_copying() { lab exec n2 virsh domjobinfo $name | grep 'Memory processed: .* MiB'; }
+signal_cluster() { # NODE SIGNAL
+	done_ lab exec "$1" sh -c "kill -$2"' $(cat /run/lab/clusterd.pid) $(pgrep -f "^[^ ]*clusterd-agent-vm")'
+}
+signal_agent() { done_ lab exec "$1" sh -c "kill -$2"' $(pgrep -f "^[^ ]*clusterd-agent-vm")'; } # NODE SIGNAL
+gave_up_twice() { (($(count_events stuck.drop-wanted) == 2)); }
+
+hang_in_migration() {
+	done_ ctl vm migrate $name n3 --live --no-wait
+	until_true "memory is being copied" is_copying
+	done_ lab exec n2 kill -STOP "$libvirtd"
+}
+
+goes_on() { # NODE
+	until_true "it is settled" settled $name
+	until_true "all are up" all_up
+	until_true "it runs" runs $name
+	ticks_on $name
+	equal "its boot" "$one_boot" "$(boot $name)"
+	equal "its node" "$1" "$(owner $name)"
+}
+
+note "the destination drops an unfinished copy"
+hang_in_migration
+until_true "the migration has failed" happened vm.migration-failed
+until_true "the copy is gone" no_qemu n3 $name
+done_ lab exec n2 kill -CONT "$libvirtd"
+goes_on n2
+
+note "libvirt completes the migration before the destination acts, and before the source can cancel"
+hang_in_migration
+signal_agent n3 STOP
+until_true "the source has given up" gave_up_twice
+signal_cluster n3 STOP
+signal_cluster n2 STOP
+done_ lab exec n2 kill -CONT "$libvirtd"
+lab exec n2 virsh migrate-setspeed $name 1000 || true
+until_true "the source has ended" no_qemu n2 $name
+signal_cluster n2 CONT
+signal_cluster n3 CONT
+goes_on n3
