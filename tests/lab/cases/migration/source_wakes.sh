@@ -1,8 +1,17 @@
 # shellcheck shell=bash disable=SC2154
 # the source's libvirtd hangs in a migration, and may complete it after it was given up: the guest keeps its memory
 # SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh
 # set: long
 name=source-wakes
+
+# With the lab's short keepalive, libvirt would end the migration before the cluster does.
+for node in n2 n3; do
+	done_ lab exec $node sed -i 's/^keepalive_count = .*/keepalive_count = 600/' /etc/libvirt/{libvirtd,qemu}.conf
+	lab service $node restart libvirtd
+	until_true "libvirtd answers" lab exec $node virsh version
+done
+until_true "all are up" all_up
 add_on $name n2
 one_boot=$(boot $name)
 libvirtd=$(lab exec n2 cat /run/lab/libvirtd.pid)
