@@ -793,6 +793,10 @@ void vm_do_cancel(struct request *request, struct libvirt_connection *link)
 
 	if (!conn)
 		return;
+	if (request->body->cancel->only_look) {
+		migrate_request_finish(request, link, &(struct outcome){ .code = OUTCOME_OK });
+		return;
+	}
 	pthread_mutex_lock(&request->agent->lock);
 	/* While it waited for libvirt, its move may have ended, and the next one begun. */
 	is_overtaken = request->guest->cancels_before_job > request->cancels;

@@ -547,7 +547,9 @@ static bool is_still_leaving(const struct local_vm *local)
 static void explain_start_refusal(const struct core *core, const Wire__Vm *vm, char *ret_why,
 				  size_t size)
 {
-	if (vm->owner == core->node)
+	if (vm->drop && vm->to == core->node)
+		snprintf(ret_why, size, "the cluster has given up this migration of %s", vm->name);
+	else if (vm->owner == core->node)
 		snprintf(ret_why, size, "%s is managed by clusterd, which has placed it on this "
 			 "node and starts it itself: use clusterctl vm show %s to see the "
 			 "progress, or set it managed=no first", vm->name, vm->name);

@@ -154,8 +154,8 @@ static void judge_running(virDomainPtr domain, int reason, const struct domain_s
 		observed->reason = "unresponsive";
 	else if (!observed->job && virDomainGetJobInfo(domain, &job) == 0)
 		observed->job = may_be_ours(domain, &job);
-	else if (!observed->job) /* A migration outlives the connection of its caller. */
-		observed->job = connection_error_is_loss();
+	else if (!observed->job && connection_error_is_loss())
+		observed->state = DOMAIN_STATE_UNKNOWN; /* A migration outlives the connection. */
 }
 
 /*

@@ -26,7 +26,7 @@ static void end_copy(struct vm_context *context)
 	exec_ask_once(context, SLOT_SIDE, ASK_KILL);
 }
 
-/* A cancel does nothing to a guest that has left its source, but makes the agent look. */
+/* In a post-copy, a cancel only makes the agent look at the guest (DomCancel.only_look). */
 static void ask_for_look(struct vm_context *context)
 {
 	exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);

@@ -418,6 +418,7 @@ void exec_ask_simple(struct vm_context *context, unsigned slot, enum exec_reques
 	default:
 		request->body_case = WIRE__AGENT_REQUEST__BODY_CANCEL;
 		request->cancel = wire_new(&wire__dom_cancel__descriptor);
+		request->cancel->only_look = context->vm->by_postcopy;
 		break;
 	}
 }

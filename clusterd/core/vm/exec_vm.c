@@ -885,7 +885,8 @@ static bool may_save_on(struct vm_context *context, const struct exec_done *done
 			local->unread_generation = context->vm->generation;
 			local->unread_ms = done->at_ms;
 		}
-		if (done->at_ms < local->unread_ms + IMAGE_GRACE_MS)
+		if (done->at_ms < local->unread_ms + IMAGE_GRACE_MS ||
+		    done->at_ms < local->state_ms + IMAGE_GRACE_MS)
 			return true;
 	}
 	return done->code == WIRE__AGENT_REPLY__CODE__TIMEOUT ||
