@@ -8,6 +8,7 @@
 #include "clusterd/control/view/view.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
+#include "clusterd/core/vm/stuck_move.h"
 #include "clusterd/core/volume/resize.h"
 #include "messages/stuck.h"
 
@@ -15,7 +16,6 @@
 
 enum {
 	STUCK_MAX = 20,
-	HAND_OVER_MS = 30000,	/* it takes less than a second, or a restart of libvirtd */
 	KILL_MS = 120000,
 	FREED_MIB_S = 2048,	/* of a QEMU that has ended, in pages of 4 KiB */
 };
@@ -39,21 +39,35 @@ static char *about_vm(const Wire__Vm *vm, char *text)
 	return whole;
 }
 
+static uint32_t awaited_node(const Wire__Vm *vm)
+{
+	return PHASE_IS(vm, GO) || PHASE_IS(vm, COPYING) ? vm->from : vm->to;
+}
+
+/* A node without libvirt would carry the stop out only when that is back. */
+static bool offers_stop(const struct view_source *source, const Wire__Vm *vm)
+{
+	const Wire__Node *node = state_node(source->state, stuck_move_keeper(vm));
+
+	return stuck_move_takes_stop(source->state, vm) && node &&
+	       derived_node_here(source, node) && node->facts && node->facts->agent_ok;
+}
+
 static char *why_between_nodes(const struct view_source *source, const Wire__Vm *vm)
 {
+	_cleanup_(freep) char *why = NULL;
 	char detail[JUDGE_WHY_SIZE];
 
-	/* The memory of a post-copy flows in these phases, under a time limit of its own. */
-	if (!(PHASE_IS(vm, GO) || PHASE_IS(vm, RESUMING) || PHASE_IS(vm, ABORTING) ||
-	      PHASE_IS(vm, CONSUMED) || vm->drop) ||
-	    (vm->by_postcopy && !PHASE_IS(vm, RESUMING)) ||
-	    source->wall_ms < vm->since_ms + HAND_OVER_MS)
+	if (!stuck_move_is(vm, source->wall_ms))
 		return NULL;
 	derived_vm_detail(source, vm, detail, sizeof(detail));
 	if (strcmp(detail, vm->detail) != 0)
-		return about_vm(vm, mem_strdup(detail));
-	return mem_printf(MSG_STUCK_MOVE, vm->name, derived_name(source->state, vm->owner),
-			  vm->name);
+		why = about_vm(vm, mem_strdup(detail));
+	else
+		why = mem_printf(MSG_STUCK_MOVE, vm->name,
+				 derived_name(source->state, awaited_node(vm)));
+	return offers_stop(source, vm) ? mem_printf(MSG_STUCK_OR_STOP, why, vm->name)
+				       : mem_strdup(why);
 }
 
 /* A VM that is to run again is reported as down already. */

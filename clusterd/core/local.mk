@@ -263,6 +263,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/identity.c \
 	%D%/vm/identity.h \
 	%D%/vm/leader_uplink.c \
+	%D%/vm/stuck_move.h \
 	%D%/vm/template.c \
 	%D%/vm/template.h \
 	%D%/vm/leader_drain.c \

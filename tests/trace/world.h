@@ -248,6 +248,7 @@ const char *world_set_node(struct world *world, const char *node, const char *ke
 const char *world_raise_level(struct world *world, uint32_t level);
 const char *world_accept(struct world *world, const char *vm, Wire__VmAccept__What what);
 const char *world_want(struct world *world, const char *vm, Wire__Vm__Wanted wanted);
+const char *world_stop_by_force(struct world *world, const char *vm);
 const char *world_move(struct world *world, const char *vm, unsigned to, Wire__VmMove__How how);
 const char *world_cancel(struct world *world, const char *vm);
 /* It gets a device, and so much memory, while it runs. */

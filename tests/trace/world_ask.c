@@ -217,6 +217,18 @@ const char *world_accept(struct world *world, const char *vm, Wire__VmAccept__Wh
 	return world_ask(world, any_node(world), &command);
 }
 
+const char *world_stop_by_force(struct world *world, const char *vm)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmWant want = WIRE__VM_WANT__INIT;
+
+	want.name = (char *)vm;
+	want.force = true;
+	command.body_case = WIRE__COMMAND__BODY_VM_WANT;
+	command.vm_want = &want;
+	return world_ask(world, any_node(world), &command);
+}
+
 const char *world_want(struct world *world, const char *vm, Wire__Vm__Wanted wanted)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;

@@ -97,6 +97,7 @@ enum feature {
 	FEATURE_ARBITER = 3,		/* migrations have causes, and optional ones give way */
 	FEATURE_WAIT_LIMITS = 3,	/* a VM has its own limits for waiting */
 	FEATURE_DROP_FIRST = 3,		/* a migration without a result ends at its destination */
+	FEATURE_STUCK_STOP = 3,		/* a forced stop ends a migration that is stuck */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -13,6 +13,7 @@
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/overdue_stop.h"
+#include "clusterd/core/vm/stuck_move.h"
 #include "messages/backup.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
@@ -253,6 +254,19 @@ static void discard_image(struct apply *apply, Wire__Vm *vm)
 	apply_vm_move_to(apply, vm, VM_PHASE_OFF);
 }
 
+/* The node with the newest disks stops the VM. The other one has no part, and so ends its copy. */
+static void stop_stuck_move(struct apply *apply, Wire__Vm *vm)
+{
+	vm->owner = stuck_move_keeper(vm);
+	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_WAS_STOPPED);
+	record_text(&vm->detail, "");
+	vm->generation++;
+	vm->ran_on = vm->owner;
+	vm->from = vm->to = 0;
+	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
+	apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
+}
+
 void apply_vm_tell_who(struct apply *apply, const Wire__Vm *vm, const char *what)
 {
 	if (vm && apply->command->asked && apply_has(apply, FEATURE_OUTSIDE))
@@ -300,6 +314,9 @@ void apply_vm_want(struct apply *apply)
 		apply_vm_close(apply, vm);
 		return;
 	}
+	if (want->force && want->wanted == WIRE__VM__WANTED__STOPPED && !want->action &&
+	    stuck_move_is(vm, apply->command->time_ms) && stuck_move_takes_stop(apply->state, vm))
+		stop_stuck_move(apply, vm);
 	if (vm->is_template && want->wanted != WIRE__VM__WANTED__STOPPED) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_IS_TEMPLATE, vm->name,
 			     vm->name, vm->name);

@@ -45,6 +45,8 @@ static struct core *core_with(const Wire__Vm *given)
 	vm.wanted = given->wanted;
 	vm.overdue = given->overdue;
 	vm.by_postcopy = given->by_postcopy;
+	vm.from = given->from;
+	vm.to = given->to;
 	vm.drop = given->drop;
 	vm.stop_timeout_s = given->stop_timeout_s;
 	vm.essence = given->essence;
@@ -67,10 +69,10 @@ static void test_vms(void)
 		{ { PHASE(COPYING) }, 9999, NULL },
 		{ { PHASE(COPYING), .drop = WIRE__VM__DROP__DROP_WANTED }, 30, "or rejects its" },
 		{ { PHASE(GO) }, 29, NULL },
-		{ { PHASE(GO) }, 30, "clusterctl vm stop a --force" },
+		{ { PHASE(GO), .from = 1, .to = 2 }, 30, "libvirtd on n1" },
 		{ { PHASE(GO), .by_postcopy = true }, 9999, NULL },
-		{ { PHASE(ABORTING) }, 30, "clusterctl vm stop a --force" },
-		{ { PHASE(CONSUMED) }, 30, "clusterctl vm stop a --force" },
+		{ { PHASE(ABORTING), .from = 1, .to = 2 }, 30, "libvirtd on n2" },
+		{ { PHASE(CONSUMED), .to = 1 }, 30, "libvirtd on n1" },
 		{ { PHASE(RESUMING) }, 30, "libvirt does not resume it" },
 		{ { PHASE(STOPPING) }, 299, NULL },
 		{ { PHASE(STOPPING) }, 300, "has not stopped on n1" },

@@ -514,6 +514,39 @@ static void test_refusal_waits(void)
 	world_free(world);
 }
 
+/* The destination does not resume the guest, because its agent stalls. */
+static struct world *not_resumed(void)
+{
+	struct world *world = moved_to(PHASE(GO));
+
+	host_stall_agent(world->machines[2].host, true);
+	world_settle(world, 2000);
+	return world;
+}
+
+static void test_stuck_is_stopped(void)
+{
+	struct world *(*const begins[])(void) = { refused_early, given_up_by_source, not_resumed };
+
+	for (size_t i = 0; i < ARRAY_SIZE(begins); i++) {
+		struct world *world = begins[i]();
+		Wire__Vm__Phase stuck = phase(world);
+
+		world_raise_level(world, FEATURE_STUCK_STOP);
+		world_stop_by_force(world, "web1");
+		world_settle(world, 30000);
+		CU_ASSERT_EQUAL(phase(world), stuck);
+		world_stop_by_force(world, "web1");
+		world_hang_libvirt(world, 1, false);
+		host_stall_agent(world->machines[2].host, false);
+		settle(world);
+		CU_ASSERT_EQUAL(phase(world), PHASE(OFF));
+		CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 0);
+		CU_ASSERT_EQUAL(world_vm(world, "web1")->ran_on, stuck == PHASE(RESUMING) ? 2 : 1);
+		world_free(world);
+	}
+}
+
 UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "source_boots", test_source_boots }, { "guest_ends", test_guest_ends },
 	  { "libvirt_ends_it", test_libvirt_ends_it }, { "agent_forgets", test_agent_forgets },
@@ -527,7 +560,7 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "destination_returns", test_destination_returns },
 	  { "switch_never_ends", test_switch_never_ends },
 	  { "libvirtd_wakes", test_libvirtd_wakes }, { "copy_is_dropped", test_copy_is_dropped },
-	  { "refusal_waits", test_refusal_waits },
+	  { "refusal_waits", test_refusal_waits }, { "stuck_is_stopped", test_stuck_is_stopped },
 	  { "answer_without_look", test_answer_without_look },
 	  { "copy_stays_unfit", test_copy_stays_unfit },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })

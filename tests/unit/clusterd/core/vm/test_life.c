@@ -37,18 +37,6 @@ static void test_start_stop(void)
 	world_free(world);
 }
 
-static const char *stop_by_force(struct world *world, const char *vm)
-{
-	Wire__Command command = WIRE__COMMAND__INIT;
-	Wire__VmWant want = WIRE__VM_WANT__INIT;
-
-	want.name = (char *)vm;
-	want.force = true;
-	command.body_case = WIRE__COMMAND__BODY_VM_WANT;
-	command.vm_want = &want;
-	return world_ask(world, 1, &command);
-}
-
 /* libvirt knows nothing of it any more: it is left alone until it is to be stopped. */
 static void test_forgotten(void)
 {
@@ -62,7 +50,7 @@ static void test_forgotten(void)
 		world_settle(world, 60000);
 		TRACE_EXPECT(world, "n1: web1 forgotten\n");
 		CU_ASSERT_EQUAL(world_vm(world, "web1")->phase, WIRE__VM__PHASE__RUN);
-		CU_ASSERT_STRING_EQUAL(force ? stop_by_force(world, "web1")
+		CU_ASSERT_STRING_EQUAL(force ? world_stop_by_force(world, "web1")
 					     : world_want(world, "web1", WIRE__VM__WANTED__STOPPED),
 				       "");
 		world_settle(world, 2000);
@@ -84,7 +72,7 @@ static void test_forgotten_is_told(void)
 	world_settle(world, 60000);
 	CU_ASSERT_TRUE(forgotten_is_on_record(world_vm(world, "web1")));
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_FORGOTTEN), 1);
-	CU_ASSERT_STRING_EQUAL(stop_by_force(world, "web1"), "");
+	CU_ASSERT_STRING_EQUAL(world_stop_by_force(world, "web1"), "");
 	world_settle(world, 2000);
 	world_want(world, "web1", WIRE__VM__WANTED__RUNNING);
 	world_settle(world, 2000);
