@@ -213,7 +213,9 @@ static const char *request_prepare(struct request *request, const struct handler
 	request->guest = guest_of(request->agent, ref);
 	if (!request->guest)
 		return "the domain's UUID is not valid";
-	request->cancels = atomic_fetch_add(&request->guest->cancels, handler->run == vm_do_cancel);
+	request->cancels =
+		atomic_fetch_add(&request->guest->cancels,
+				 handler->run == vm_do_cancel && !request->body->cancel->only_look);
 	return NULL;
 }
 

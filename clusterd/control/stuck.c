@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/view/view.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/stuck_move.h"
@@ -44,13 +45,11 @@ static uint32_t awaited_node(const Wire__Vm *vm)
 	return PHASE_IS(vm, GO) || PHASE_IS(vm, COPYING) ? vm->from : vm->to;
 }
 
-/* A node without libvirt would carry the stop out only when that is back. */
-static bool offers_stop(const struct view_source *source, const Wire__Vm *vm)
+/* In ABORTING the guest as a rule runs on, and a stop would only keep it from starting. */
+static bool offers_stop(const struct state *state, const Wire__Vm *vm)
 {
-	const Wire__Node *node = state_node(source->state, stuck_move_keeper(vm));
-
-	return stuck_move_takes_stop(source->state, vm) && node &&
-	       derived_node_here(source, node) && node->facts && node->facts->agent_ok;
+	return feature_level(state) >= FEATURE_STUCK_STOP && !PHASE_IS(vm, ABORTING) &&
+	       stuck_move_can_stop(state, vm);
 }
 
 static char *why_between_nodes(const struct view_source *source, const Wire__Vm *vm)
@@ -66,8 +65,8 @@ static char *why_between_nodes(const struct view_source *source, const Wire__Vm 
 	else
 		why = mem_printf(MSG_STUCK_MOVE, vm->name,
 				 derived_name(source->state, awaited_node(vm)));
-	return offers_stop(source, vm) ? mem_printf(MSG_STUCK_OR_STOP, why, vm->name)
-				       : mem_strdup(why);
+	return offers_stop(source->state, vm) ? mem_printf(MSG_STUCK_OR_STOP, why, vm->name)
+					      : mem_strdup(why);
 }
 
 /* A VM that is to run again is reported as down already. */

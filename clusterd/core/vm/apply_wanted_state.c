@@ -15,6 +15,7 @@
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/stuck_move.h"
 #include "messages/backup.h"
+#include "messages/stuck.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/json.h"
@@ -255,9 +256,18 @@ static void discard_image(struct apply *apply, Wire__Vm *vm)
 }
 
 /* The node with the newest disks stops the VM. The other one has no part, and so ends its copy. */
-static void stop_stuck_move(struct apply *apply, Wire__Vm *vm)
+static bool stop_stuck_move(struct apply *apply, Wire__Vm *vm)
 {
+	if (!stuck_move_can_stop(apply->state, vm)) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_STUCK_NO_STOP, vm->name);
+		return false;
+	}
 	vm->owner = stuck_move_keeper(vm);
+	if (vm->to != vm->owner)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_STUCK_COPY_LEFT,
+			       node_name(apply->state, vm->to));
+	apply_image_unused(apply, vm);
+	vm->cancel = false;
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_WAS_STOPPED);
 	record_text(&vm->detail, "");
 	vm->generation++;
@@ -265,6 +275,7 @@ static void stop_stuck_move(struct apply *apply, Wire__Vm *vm)
 	vm->from = vm->to = 0;
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
 	apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
+	return true;
 }
 
 void apply_vm_tell_who(struct apply *apply, const Wire__Vm *vm, const char *what)
@@ -315,8 +326,11 @@ void apply_vm_want(struct apply *apply)
 		return;
 	}
 	if (want->force && want->wanted == WIRE__VM__WANTED__STOPPED && !want->action &&
-	    stuck_move_is(vm, apply->command->time_ms) && stuck_move_takes_stop(apply->state, vm))
-		stop_stuck_move(apply, vm);
+	    !vm->unmanaged && apply_has(apply, FEATURE_STUCK_STOP) &&
+	    stuck_move_is(vm, apply->command->time_ms) && !stop_stuck_move(apply, vm)) {
+		record_free(vm);
+		return;
+	}
 	if (vm->is_template && want->wanted != WIRE__VM__WANTED__STOPPED) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_IS_TEMPLATE, vm->name,
 			     vm->name, vm->name);

@@ -1006,6 +1006,10 @@ static void run_unknown(struct vm_context *context)
 	tell_forgotten(context);
 	if (vm->phase == WIRE__VM__PHASE__STOPPING && !vm->unmanaged && is_self(context, vm->owner))
 		phase_stopping(context);
+	/* The stop of a stuck migration leaves a copy at the destination. */
+	else if (vm->phase == WIRE__VM__PHASE__OFF && !vm->unmanaged &&
+		 vm_holds(vm, context->core->node) && has_reason(context, FORGOTTEN_REASON))
+		no_part(context);
 	/* libvirt can forget a guest that a merge has paused; the agent then says so. */
 	else if (vm->phase == WIRE__VM__PHASE__RUN && has_image_work(vm) &&
 		 is_self(context, vm->owner))

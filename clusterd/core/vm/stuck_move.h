@@ -7,7 +7,7 @@
  * giving up could cost the guest its memory. Only an administrator's forced stop does that.
  */
 
-#include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/state.h"
 
 /* The last step takes less than a second, or a restart of libvirtd. */
 enum { STUCK_MOVE_MS = 30000 };
@@ -29,9 +29,11 @@ static inline uint32_t stuck_move_keeper(const Wire__Vm *vm)
 	return vm->phase == WIRE__VM__PHASE__GO ? vm->from : vm->owner;
 }
 
-static inline bool stuck_move_takes_stop(const struct state *state, const Wire__Vm *vm)
+static inline bool stuck_move_can_stop(const struct state *state, const Wire__Vm *vm)
 {
-	return vm->owner && !vm->unmanaged && feature_level(state) >= FEATURE_STUCK_STOP;
+	const Wire__Node *node = state_node(state, stuck_move_keeper(vm));
+
+	return node && node->state == WIRE__NODE__STATE__UP && node->facts && node->facts->agent_ok;
 }
 
 #endif

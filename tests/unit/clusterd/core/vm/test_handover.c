@@ -524,9 +524,23 @@ static struct world *not_resumed(void)
 	return world;
 }
 
+/* A source without libvirt refuses the stop. Then libvirt on the destination forgets the copy. */
+static struct world *copy_forgotten(void)
+{
+	struct world *world = given_up_by_source();
+
+	world_settle(world, 30000);
+	world_stop_by_force(world, "web1");
+	CU_ASSERT_EQUAL(phase(world), PHASE(COPYING));
+	host_forget(world->machines[2].host, world_vm(world, "web1")->id);
+	world_hang_libvirt(world, 1, false);
+	world_settle(world, 2000);
+	return world;
+}
+
 static void test_stuck_is_stopped(void)
 {
-	struct world *(*const begins[])(void) = { refused_early, given_up_by_source, not_resumed };
+	struct world *(*const begins[])(void) = { refused_early, copy_forgotten, not_resumed };
 
 	for (size_t i = 0; i < ARRAY_SIZE(begins); i++) {
 		struct world *world = begins[i]();
@@ -537,7 +551,6 @@ static void test_stuck_is_stopped(void)
 		world_settle(world, 30000);
 		CU_ASSERT_EQUAL(phase(world), stuck);
 		world_stop_by_force(world, "web1");
-		world_hang_libvirt(world, 1, false);
 		host_stall_agent(world->machines[2].host, false);
 		settle(world);
 		CU_ASSERT_EQUAL(phase(world), PHASE(OFF));
