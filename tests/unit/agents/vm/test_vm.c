@@ -273,13 +273,17 @@ static void test_late_cancel(void)
 	wire_set(&body->domain->name, "web1");
 	guest = guest_of(&agent, body->domain);
 	guest->cancels_before_job = 1;
-	for (unsigned earlier = 0; earlier < 2; earlier++) {
+	body->body_case = WIRE__AGENT_REQUEST__BODY_CANCEL;
+	body->cancel = wire_new(&wire__dom_cancel__descriptor);
+	for (unsigned earlier = 0; earlier < 3; earlier++) {
 		struct request request = { .agent = &agent, .id = 7, .body = body, .guest = guest,
 					   .cancels = earlier };
 
+		/* The second request is in time, but asks only for a look. */
+		body->cancel->only_look = earlier == 1;
 		vm_do_cancel(&request, &link);
 		CU_ASSERT(request.answered);
-		CU_ASSERT_EQUAL(guest->cancel, earlier == 1);
+		CU_ASSERT_EQUAL(guest->cancel, earlier == 2);
 	}
 	connection_close(&link);
 	end();
