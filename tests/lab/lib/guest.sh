@@ -115,6 +115,7 @@ build_initrd() {
 	copy_program /usr/bin/wc "$root"
 	install -m 0755 "$lab_home/guest/init" "$root/init"
 	gcc -O2 -static -s -o "$root/tick" "$lab_home/guest/tick.c"
+	gcc -O2 -s -o "$root/bin/touch_pages" "$lab_home/guest/touch_pages.c"
 	printf '#!/bin/sh\nsync\npoweroff -f\n' >"$root/etc/acpi/PWRF/00000080"
 	chmod 0755 "$root/etc/acpi/PWRF/00000080"
 	(cd "$root" && find . | cpio -o -H newc -R 0:0 --quiet) | gzip

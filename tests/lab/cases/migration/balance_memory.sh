@@ -16,14 +16,14 @@ enter_cgroup n1 one two
 for name in one two; do
 	tell_guest $name 'dd if=/dev/zero of=/dev/data bs=1M count=60'
 done
-for name in one two; do start_loop $name 'dd if=/dev/data of=/dev/null bs=64k 2>/dev/null'; done
-done_ ctl settings set balance.memory_wait_percent 1
+for name in one two; do start_loop $name 'touch_pages /dev/data'; done
+done_ ctl settings set balance.memory_wait_percent 2
 done_ ctl settings set balance.mode recommend
 
 note "n1 has memory for the data of one guest, but not of both"
 until_true "its memory is limited" limit_memory n1 84M
-until_true "n1 waits for memory" load_is node n1 memory_wait '> 10'
-until_true "so does a guest" load_is vm one memory_wait '> 10'
+until_true "n1 waits for memory" load_is node n1 memory_wait '> 20'
+until_true "so does a guest" load_is vm one memory_wait '> 20'
 has "the metrics" 'vm_memory_wait_seconds_total\{vm="one"\} [0-9.]*[1-9]' "$(ctl metrics)"
 until_true "a migration is recommended" happened vm.advice 'node n1'
 equal "migrations without permission" "" "$(causes)"
