@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-enum { PAGE_BYTES = 4096, PASSES = 100 };
+enum { PAGE_BYTES = 4096 };
 
 int main(int argc, char **argv)
 {
@@ -25,8 +25,8 @@ int main(int argc, char **argv)
 	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, fd, 0);
 	if (data == MAP_FAILED)
 		err(1, "cannot map %s", argv[1]);
-	for (int pass = 0; pass < PASSES; pass++)
+	/* For each new process QEMU would translate more code, which cannot be paged out. */
+	for (;;)
 		for (off_t at = 0; at < st.st_size; at += PAGE_BYTES)
 			(void)data[at];
-	return 0;
 }
