@@ -250,6 +250,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/exec_hotplug.c \
 	%D%/vm/exec_way_on.c \
 	%D%/vm/exec_inventory.c \
+	%D%/vm/exec_migration.c \
+	%D%/vm/exec_phase.h \
 	%D%/vm/exec_postcopy.c \
 	%D%/vm/exec_readiness.c \
 	%D%/vm/exec_requests.c \

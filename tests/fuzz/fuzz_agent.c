@@ -7,6 +7,7 @@
 //
 // Covers: clusterd/core/executor.c clusterd/core/vm/exec_vm.c clusterd/core/vm/exec_inventory.c
 // clusterd/core/fencing/exec_fence.c clusterd/core/cluster/exec_report.c
+// clusterd/core/vm/exec_migration.c
 // clusterd/core/vm/exec_requests.c clusterd/core/vm/apply_report.c
 // clusterd/core/fencing/two_node_fence.c clusterd/core/log/two_node.c
 #include "tests/fuzz/fuzz.h"
