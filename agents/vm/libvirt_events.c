@@ -80,8 +80,12 @@ static void note_event(struct agent *agent, struct guest *guest, virConnectPtr c
 		guest->stopped = guest->shutdown = -1; /* a late event of an earlier life */
 		guest->handed_over = false;
 	}
-	if (event == VIR_DOMAIN_EVENT_RESUMED)
+	if (event == VIR_DOMAIN_EVENT_SUSPENDED && !guest->move.halted_ms)
+		guest->move.halted_ms = clock_ms();
+	if (event == VIR_DOMAIN_EVENT_RESUMED) {
 		guest->move.resumed = guest->has_run = true;
+		guest->move.halted_ms = 0;
+	}
 	pthread_mutex_unlock(&agent->lock);
 }
 

@@ -910,6 +910,8 @@ static int begin_save(struct request *request, bool live)
 	/* Without a guest, the order only asks what has become of the last save. */
 	if (r == 0 && !is_gone)
 		guest->save_was_live = live;
+	if (r == 0)
+		guest->move.halted_ms = 0;
 	if (r == 0 && live) {
 		guest->move.is_live_save = true;
 		guest->move.upset = NULL;
@@ -917,6 +919,18 @@ static int begin_save(struct request *request, bool live)
 	}
 	pthread_mutex_unlock(&request->agent->lock);
 	return r;
+}
+
+static void tell_pause_of_save(struct request *request)
+{
+	uint64_t halted_ms;
+
+	pthread_mutex_lock(&request->agent->lock);
+	halted_ms = request->guest->move.halted_ms;
+	pthread_mutex_unlock(&request->agent->lock);
+	if (halted_ms)
+		send_progress(request, &(struct vm_move){ 0 },
+			      clock_wall_ms() - (clock_ms() - halted_ms));
 }
 
 void vm_do_save(struct request *request, struct libvirt_connection *link)
@@ -948,6 +962,8 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	if (outcome.code == OUTCOME_OK && ended_otherwise(agent, guest))
 		outcome_set(&outcome, OUTCOME_ABSENT,
 			    "the VM stopped without being saved");
+	if (outcome.code == OUTCOME_OK && guest_state.runs)
+		tell_pause_of_save(request);
 	pthread_mutex_lock(&agent->lock);
 	guest->jobs--;
 	guest->move.is_live_save = false;

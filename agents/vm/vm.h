@@ -48,13 +48,14 @@ enum {
 /* The events of a move away from here; they decide the hand-over. */
 struct vm_move {
 	bool active; /* libvirt's job is ours and has not returned */
-	bool is_live_save; /* instead of active; only upset and has_panicked count then */
+	bool is_live_save; /* instead of active; only upset, has_panicked and halted_ms count */
 	bool paused_before, suspended, resumed;
 	const char *upset; /* static: what the guest did that has cancelled the move; or NULL */
 	bool has_panicked; /* that is what it did */
 	bool could_write; /* when it began (migrate/libvirt/write_lock.h) */
 	pid_t pid;
 	uint64_t suspended_ms;
+	uint64_t halted_ms; /* when a save has paused the guest; 0: that was not seen */
 	uint64_t asked_ms; /* when we were first asked to hand it over; 0: not yet */
 	bool is_answered; /* the hand-over has succeeded, and needs the lock no more */
 	struct migrate_progress last; /* as it was reported */

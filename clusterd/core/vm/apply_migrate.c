@@ -345,13 +345,19 @@ void apply_vm_progress(struct apply *apply, const Wire__Vm *vm, const Wire__Prog
 		learn_speed(apply, vm->from, vm->to, progress->rate);
 }
 
+/* The time of the operation's first mark with that message, or otherwise_ms. */
+static uint64_t marked_ms(const Wire__Operation *op, const char *message, uint64_t otherwise_ms)
+{
+	for (size_t i = 0; i < op->n_marks; i++)
+		if (message_is(op->marks[i]->what, message))
+			return op->marks[i]->at_ms;
+	return otherwise_ms;
+}
+
 /* The migration's turn may have come long after the request. */
 static uint64_t begun_ms(const Wire__Operation *op)
 {
-	for (size_t i = 0; i < op->n_marks; i++)
-		if (message_is(op->marks[i]->what, MSG_VM_MARK_TURN))
-			return op->marks[i]->at_ms;
-	return op->begun_ms;
+	return marked_ms(op, MSG_VM_MARK_TURN, op->begun_ms);
 }
 
 /* " (foreseen: 2.1 s)", or nothing. */
@@ -378,6 +384,11 @@ void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, cha
 	ret_text[0] = '\0';
 	if (vm->by_postcopy)
 		snprintf(ret_text, size, MSG_VM_POSTCOPY_DONE);
+	paused_ms = op ? marked_ms(op, MSG_VM_MARK_HALTED, 0) : 0;
+	if (paused_ms && paused_ms >= begun_ms(op) && paused_ms < now_ms &&
+	    op->kind == WIRE__OPERATION__KIND__QUICK && vm->wanted == WIRE__VM__WANTED__RUNNING)
+		snprintf(ret_text, size, MSG_VM_WAS_HALTED,
+			 text_format_ms(pause, now_ms - paused_ms));
 	if (!op || !op->course || vm->by_postcopy)
 		return;
 	paused_ms = op->course->paused_ms;

@@ -584,6 +584,9 @@ static bool on_saved(struct apply *apply, const struct report *report)
 	/* The VM's turn to be restored is yet to come; then it is as ready as it was. */
 	vm->begun_ms = 0;
 	apply_op_marks(apply, vm->op, report->r->marks, report->r->n_marks);
+	if (report->r->course && apply_has(apply, FEATURE_QUICK_PAUSE))
+		apply_op_mark(apply, vm->op, MSG_VM_MARK_HALTED, report->id,
+			      report->r->course->paused_ms);
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_SAVED, report->id, apply->command->time_ms);
 	apply_vm_move_to(apply, vm, VM_PHASE_SAVED);
 	return true;

@@ -636,7 +636,7 @@ void exec_report(struct vm_context *context, Wire__VmReport__What what, Wire__Vm
 	report.pause_reason = pause_reason(context, what);
 	if (cause == WIRE__VM_REPORT__CAUSE__CHAIN_CHANGED && start && start->chain)
 		report.chain = start->chain;
-	if (cause == WIRE__VM_REPORT__CAUSE__HANDED_OVER)
+	if (cause == WIRE__VM_REPORT__CAUSE__HANDED_OVER || what == WIRE__VM_REPORT__WHAT__SAVED)
 		progress = take_progress(context);
 	report.course = progress;
 	propose_report(context, &report);

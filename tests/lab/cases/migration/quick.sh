@@ -12,7 +12,8 @@ states=/clusterstorage/.clusterd/state
 for node in n2 n3; do
 	from=$(owner $name)
 	before=$(ticks $name)
-	done_ ctl vm migrate $name "$node" --quick
+	result=$(ctl vm migrate $name "$node" --quick --json) || fail "the migration failed: $result"
+	has "the result" 'paused for [0-9]' "$(field 'd["operation"]["text"]' <<<"$result")"
 	equal "owner after the move" "$node" "$(owner $name)"
 	until_true "$name ticks on $node" ticked_on $name "$node" "$before"
 	equal "its boot after the move to $node" "$one_boot" "$(boot $name)"

@@ -4,12 +4,25 @@
 
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
+#include "messages/vm.h"
 #include "tests/unit/apply_fixture.h"
+#include "tests/unit/said.h"
 #include "tests/unit/unit.h"
 
 #define WAITING WIRE__VM_ACCEPT__WHAT__WAITING
 #define CHANGED WIRE__VM_ACCEPT__WHAT__CHANGED
 #define NOT_RUNNING WIRE__VM_ACCEPT__WHAT__NOT_RUNNING
+
+static void set_level(struct fixture *fixture, uint32_t level)
+{
+	Wire__Cluster cluster = *state_cluster(fixture->state);
+	struct update update;
+
+	update_init(&update);
+	cluster.feature_level = level;
+	state_put(fixture->state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base, &update);
+	update_reset(&update);
+}
 
 static void test_old_daemon(void)
 {
@@ -685,13 +698,11 @@ static void test_remove_unmanaged(void)
 
 static void add_many_starts(struct fixture *fixture, uint32_t level, uint64_t done)
 {
-	Wire__Cluster cluster = *state_cluster(fixture->state);
 	Wire__Operation op = WIRE__OPERATION__INIT;
 	struct update update;
 
+	set_level(fixture, level);
 	update_init(&update);
-	cluster.feature_level = level;
-	state_put(fixture->state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base, &update);
 	op.kind = WIRE__OPERATION__KIND__START;
 	for (op.id = 100; op.id <= 1100; op.id++) {
 		op.outcome = op.id < 100 + done ? WIRE__OPERATION__OUTCOME__DONE
@@ -741,6 +752,49 @@ static void test_kept_outcomes(void)
 	CU_ASSERT_FALSE(outcome_outlives_many_starts(1));
 }
 
+/* The guest is paused so long after the request, by its node's clock, and runs again after 5 s. */
+static bool quick_tells_pause(uint32_t level, int64_t after_ms, const char *const *said)
+{
+	struct fixture *fixture = fixture_new();
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmReport report = WIRE__VM_REPORT__INIT;
+	Wire__Progress course = WIRE__PROGRESS__INIT;
+	uint64_t op, generation;
+	bool is_told;
+
+	set_level(fixture, level);
+	fixture_add_volume(fixture, "one", "/v/one");
+	fixture_move(fixture, 3, WIRE__VM_MOVE__HOW__QUICK, "/v/one/.clusterd/state/a.1.sav");
+	op = fixture_vm(fixture)->op;
+	course.paused_ms = state_operation(fixture->state, op)->begun_ms + (uint64_t)after_ms;
+	report.vm = fixture_vm(fixture)->id;
+	report.generation = fixture_vm(fixture)->generation;
+	report.what = WIRE__VM_REPORT__WHAT__SAVED;
+	report.course = &course;
+	command.body_case = WIRE__COMMAND__BODY_VM_REPORT;
+	command.vm_report = &report;
+	fixture->passed_ms += 5000;
+	CU_ASSERT_EQUAL(fixture_apply(fixture, 2, 102, &command), 0);
+	CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__RESTORING, 3), 0);
+	generation = fixture_vm(fixture)->generation;
+	fixture_report_vm(fixture, 3, 103, generation, WIRE__VM_REPORT__WHAT__RESTORED);
+	fixture_report_vm(fixture, 3, 103, generation, WIRE__VM_REPORT__WHAT__RUNNING);
+	CU_ASSERT_EQUAL(state_operation(fixture->state, op)->outcome,
+			WIRE__OPERATION__OUTCOME__DONE);
+	is_told = said_has(state_operation(fixture->state, op)->text, said);
+	fixture_free(fixture);
+	return is_told;
+}
+
+static void test_quick_pause(void)
+{
+	CU_ASSERT(quick_tells_pause(FEATURE_QUICK_PAUSE, 4200,
+				    SAID(MSG_VM_WAS_HALTED, "pause=800 ms")));
+	CU_ASSERT_FALSE(quick_tells_pause(2, 4200, SAID(MSG_VM_WAS_HALTED)));
+	CU_ASSERT_FALSE(quick_tells_pause(FEATURE_QUICK_PAUSE, -1, SAID(MSG_VM_WAS_HALTED)));
+	CU_ASSERT_FALSE(quick_tells_pause(FEATURE_QUICK_PAUSE, 6000, SAID(MSG_VM_WAS_HALTED)));
+}
+
 UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "unclean_end", test_unclean_end }, { "last_up", test_last_up },
 	  { "old_facts", test_old_facts },
@@ -758,4 +812,4 @@ UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "stop_of_a_start", test_stop_of_a_start },
 	  { "image_of_a_stopped", test_image_of_a_stopped },
 	  { "kept_outcomes", test_kept_outcomes }, { "kept_proof", test_kept_proof },
-	  { "remove_unmanaged", test_remove_unmanaged })
+	  { "remove_unmanaged", test_remove_unmanaged }, { "quick_pause", test_quick_pause })
