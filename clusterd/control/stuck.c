@@ -59,6 +59,8 @@ static char *why_between_nodes(const struct view_source *source, const Wire__Vm 
 
 	if (!stuck_move_is(vm, source->wall_ms))
 		return NULL;
+	if (PHASE_IS(vm, ABORTING) && !vm->owner)
+		return mem_printf(MSG_STUCK_LOST, vm->name, derived_name(source->state, vm->to));
 	derived_vm_detail(source, vm, detail, sizeof(detail));
 	if (strcmp(detail, vm->detail) != 0)
 		why = about_vm(vm, mem_strdup(detail));

@@ -31,7 +31,7 @@ static void expect(struct core *core, uint64_t wall_ms, const char *words)
 	core_free(core);
 }
 
-/* VM a is on n1, with the differences that are given. */
+/* VM a is on n1, or nowhere if ran_on is set, with the differences that are given. */
 static struct core *core_with(const Wire__Vm *given)
 {
 	struct core *core = control_fixture_core(0, 0);
@@ -40,7 +40,8 @@ static struct core *core_with(const Wire__Vm *given)
 	vm.id = 50;
 	vm.name = (char *)"a";
 	vm.uuid = (char *)"u";
-	vm.owner = 1;
+	vm.owner = given->ran_on ? 0 : 1;
+	vm.ran_on = given->ran_on;
 	vm.phase = given->phase;
 	vm.wanted = given->wanted;
 	vm.overdue = given->overdue;
@@ -72,6 +73,7 @@ static void test_vms(void)
 		{ { PHASE(GO), .from = 1, .to = 2 }, 30, "libvirtd on n1" },
 		{ { PHASE(GO), .by_postcopy = true }, 9999, NULL },
 		{ { PHASE(ABORTING), .from = 1, .to = 2 }, 30, "libvirtd on n2" },
+		{ { PHASE(ABORTING), .ran_on = 1, .to = 2 }, 30, "cannot start until n2" },
 		{ { PHASE(CONSUMED), .to = 1 }, 30, "libvirtd on n1" },
 		{ { PHASE(RESUMING) }, 30, "libvirt does not resume it" },
 		{ { PHASE(STOPPING) }, 299, NULL },
