@@ -50,6 +50,7 @@ plug_in() {
 	fi
 	plug_wire eth1 ticks 10.78 "tick$id"
 	in_switch ip link set "tick$id" up type bridge_slave isolated on
+	[[ ! -e $place/has-bridge ]] || ip link add br0 up type bridge
 }
 
 # show PATH: makes a path of the machine visible in the root being built here.
