@@ -94,6 +94,17 @@ static void print_maintenance(const json_t *status)
 		printf("patching paused: run clusterctl maintain resume or maintain cancel\n");
 }
 
+static void print_balance_pause(const json_t *status)
+{
+	const json_t *pause = json_object_get(json_object_get(status, "cluster"), "balance_pause");
+	uint64_t left_s = ((uint64_t)field_number(pause, "left_ms") + 999) / 1000;
+	char left[TEXT_QUANTITY_SIZE];
+
+	if (left_s)
+		printf("balance  paused for another %s: see clusterctl balance status\n",
+		       text_format_ms(left, left_s * 1000));
+}
+
 static void print_counts(json_t *counts, const char *before)
 {
 	const char *state;
@@ -232,6 +243,7 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 		print_level(sources->status);
 		print_changed(sources->nodes);
 		print_maintenance(sources->status);
+		print_balance_pause(sources->status);
 		print_vms(sources->status);
 		print_nodes(ctl, sources->nodes);
 		print_causes(ctl, &health);

@@ -26,7 +26,7 @@ static const struct view_field pause_fields[] = {
 	{ "left_ms", NUMBER, "the time remaining", view_added },
 	{ 0 },
 };
-static const struct view_table pause_table = { "Paused balancing", &wire__disarm__descriptor,
+const struct view_table view_balance_pause = { "Paused balancing", &wire__disarm__descriptor,
 					       pause_fields };
 
 static const struct view_field move_fields[] = {
@@ -52,7 +52,8 @@ static const struct view_field balance_fields[] = {
 	{ "automatic", BOOLEAN, "whether the cluster starts optional migrations itself" },
 	{ "why_not_automatic", TEXT, "if not, why" },
 	{ "waits", TEXT, "why optional migrations wait at the moment; `\"\"`: they do not" },
-	{ "pause", OBJECT, "set while balancing is paused; else `null`", .of = &pause_table },
+	{ "pause", OBJECT, "set while balancing is paused; else `null`",
+	  .of = &view_balance_pause },
 	{ "budget", NUMBER, "the setting `balance.moves_per_hour`" },
 	{ "budget_left", NUMBER, "the part of it that the last hour has not used" },
 	{ "moves", OBJECTS, "the next migrations, or the recommended ones", .of = &move_table },
@@ -67,10 +68,10 @@ static const struct view_field balance_fields[] = {
 };
 const struct view_table view_balance = { "Balancer", NULL, balance_fields };
 
-static json_t *balance_pause_json(const struct view_source *source)
+json_t *view_balance_pause_json(const struct view_source *source)
 {
 	uint64_t left_ms = arbiter_pause_left_ms(source->state, source->standing.clock_ms);
-	json_t *json = view_make(&pause_table, source,
+	json_t *json = view_make(&view_balance_pause, source,
 				 left_ms ? state_cluster(source->state)->balance_pause : NULL);
 
 	if (left_ms)
@@ -246,7 +247,7 @@ int read_balance(struct read_request *reading, const struct view_source *source,
 	view_set_bool(json, "automatic", !balance_why_not_automatic(state));
 	view_set_text(json, "why_not_automatic", balance_why_not_automatic(state));
 	view_set_text(json, "waits", waits);
-	json_object_set_new(json, "pause", balance_pause_json(source));
+	json_object_set_new(json, "pause", view_balance_pause_json(source));
 	view_set_number(json, "budget", state_setting_number(state, SET_BALANCE_MOVES_PER_HOUR));
 	view_set_number(json, "budget_left",
 			arbiter_budget(state, source->standing.clock_ms, MOVE_CAUSE(LOAD)));

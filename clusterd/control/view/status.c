@@ -113,6 +113,11 @@ static json_t *status_disarm(const struct view *view)
 	return json;
 }
 
+static json_t *status_balance_pause(const struct view *view)
+{
+	return view_balance_pause_json(view->source);
+}
+
 static const struct view_field ring_fields[] = {
 	{ "version", NUMBER, "the latest version of corosync.conf" },
 	{ "in_force", NUMBER, "the version that all nodes use" },
@@ -161,6 +166,8 @@ static const struct view_field cluster_fields[] = {
 	{ "halt", OBJECT, "set while the cluster is stopped; else `null`", .of = &halt_table },
 	{ "disarm", OBJECT, "set while fencing is suspended; else `null`", status_disarm,
 	  &disarm_table },
+	{ "balance_pause", OBJECT, "set while balancing is paused; else `null`",
+	  status_balance_pause, &view_balance_pause },
 	{ "ring", OBJECT,
 	  "the rollout state of corosync.conf; `null`: administrators maintain that file "
 	  "themselves",

@@ -88,6 +88,9 @@ void relief_say(const struct state *state, const Wire__Operation *op, char *ret_
 	if (relief->state == WIRE__RELIEF__STATE__MEASURED)
 		snprintf(ret_text, size, MSG_ARBITER_MEASURED, figure, before, expected,
 			 format_value(measured, relief, relief->measured));
+	else if (op->outcome != WIRE__OPERATION__OUTCOME__RUNNING &&
+		 op->outcome != WIRE__OPERATION__OUTCOME__DONE)
+		snprintf(ret_text, size, MSG_ARBITER_UNMOVED, figure, before, expected);
 	else
 		snprintf(ret_text, size,
 			 relief_is_awaited(op) ? MSG_ARBITER_AWAITED : MSG_ARBITER_UNMEASURED,

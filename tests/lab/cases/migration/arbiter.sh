@@ -26,6 +26,7 @@ set_for_now balance.mode automatic
 done_ ctl vm set one apart=dc owners=n1,n3
 done_ ctl vm set two apart=dc balance=no
 says "paused by .*month-end closing" || fail "the status does not show the pause"
+has "the status of the cluster" "balance  paused for another" "$(ctl status || true)"
 always 10 "nothing moves" moves_are 0
 done_ ctl balance resume
 until_true "the rule is repaired" last_is "rule done measured"

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/balance/balance.h"
+#include "clusterd/core/balance/relief.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "messages/arbiter.h"
@@ -332,6 +333,7 @@ static void test_hold(void)
 static void test_only_precopy(void)
 {
 	struct world *world = world_with(3);
+	char text[400];
 
 	set_vm(world, "a", "quick_if_needed", "yes");
 	set_vm(world, "a", "postcopy_if_needed", "yes");
@@ -346,6 +348,9 @@ static void test_only_precopy(void)
 	CU_ASSERT_EQUAL(world_events_any(world, 2, MSG_VM_MIGRATES_LIVE, MSG_VM_MIGRATES_QUICK), 1);
 	CU_ASSERT_EQUAL(last_move(world, MOVE_CAUSE(PREFERENCE))->relief->state,
 			WIRE__RELIEF__STATE__UNKNOWN);
+	relief_say(state_of(world), last_move(world, MOVE_CAUSE(PREFERENCE)),
+		   text, sizeof(text));
+	CU_ASSERT(said_has(text, SAID(MSG_ARBITER_UNMOVED)));
 	world_free(world);
 }
 
