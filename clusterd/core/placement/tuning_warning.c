@@ -8,6 +8,7 @@
 #include "clusterd/core/vm/mtu.h"
 #include "clusterd/core/vm/pins.h"
 #include "domain/pinned_cpus.h"
+#include "domain/tuning.h"
 #include "messages/tuning.h"
 #include "wire/message.h"
 
@@ -67,6 +68,26 @@ static void warn_of_new_mtus(const struct state *state, const char *name,
 	}
 }
 
+static void warn_of_cards(const struct state *state, const char *name, const Wire__Essence *after,
+			  struct buf *out)
+{
+	const Wire__Vm *vm = state_vm_named(state, name);
+
+	warn_of_new_mtus(state, name, after, out);
+	for (size_t i = 0; after && i < after->n_nics; i++) {
+		const Wire__Nic *nic = after->nics[i];
+		const Wire__Nic *before = tuning_card(vm ? vm->essence : NULL, nic->mac);
+
+		if (nic->queues > after->vcpus &&
+		    (!vm || !before || before->queues != nic->queues ||
+		     vm->essence->vcpus != after->vcpus)) {
+			buf_printf(tuning_clause(out), MSG_VM_NIC_IDLE_QUEUES, nic->mac,
+				   nic->queues, name, after->vcpus);
+			return;
+		}
+	}
+}
+
 /* The leader places the VM later, with the same planner. */
 static void warn_of_start(struct state *state, const struct loads *loads, uint64_t ready,
 			  const Wire__Command *command, const Wire__Vm *asked, struct buf *out)
@@ -98,8 +119,8 @@ void tuning_warn(struct state *state, const struct loads *loads, uint64_t ready,
 	switch (command->body_case) {
 	case WIRE__COMMAND__BODY_VM_ADD:
 		if (command->vm_add->vm)
-			warn_of_new_mtus(state, command->vm_add->vm->name,
-					 command->vm_add->vm->essence, out);
+			warn_of_cards(state, command->vm_add->vm->name,
+				      command->vm_add->vm->essence, out);
 		warn_of_start(state, loads, ready, command, command->vm_add->vm, out);
 		break;
 	case WIRE__COMMAND__BODY_VM_WANT:
@@ -111,10 +132,10 @@ void tuning_warn(struct state *state, const struct loads *loads, uint64_t ready,
 			     command->vm_move->to, out);
 		break;
 	case WIRE__COMMAND__BODY_VM_EDIT:
-		warn_of_new_mtus(state, command->vm_edit->name, command->vm_edit->essence, out);
+		warn_of_cards(state, command->vm_edit->name, command->vm_edit->essence, out);
 		break;
 	case WIRE__COMMAND__BODY_VM_CHANGE:
-		warn_of_new_mtus(state, command->vm_change->name, command->vm_change->essence, out);
+		warn_of_cards(state, command->vm_change->name, command->vm_change->essence, out);
 		break;
 	default:
 		break;

@@ -115,6 +115,9 @@ static void test_pending(void)
 		MSG_VM_NIC_ONLY_NEXT);
 	DONE(set_card(world, "mtu", "1500"));
 	CU_ASSERT(WARNED(world, MSG_MTU_LOWERS));
+	CU_ASSERT(!WARNED(world, MSG_VM_NIC_IDLE_QUEUES));
+	DONE(set_card(world, "queues", "4"));
+	CU_ASSERT(WARNED(world, MSG_VM_NIC_IDLE_QUEUES));
 	CU_ASSERT(world_vm(world, "a")->pending_restart);
 	/* The guest still sends large frames. */
 	REFUSED(world_move(world, "a", 3, LIVE), MSG_PLACE_SMALL_MTU);
