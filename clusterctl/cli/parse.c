@@ -405,6 +405,7 @@ static int check_secret(struct parser *p, const char *word)
 static int unknown_key(struct parser *p, const char *key)
 {
 	const struct cli_command *command = p->call->command;
+	const struct cli_command *other = synonym_key_owner(p->call->cli, command, key);
 	const struct cli_key *suggested = synonym_key(command, key);
 	const char *list[NAMES_MAX];
 	size_t n = 0;
@@ -415,6 +416,8 @@ static int unknown_key(struct parser *p, const char *key)
 	/* Shows the key's help, because it may mean the opposite. */
 	if (suggested)
 		fprintf(p->err, "; did you mean '%s' (%s)?\n", suggested->name, suggested->help);
+	else if (other)
+		fprintf(p->err, "; that is a key of '%s'\n", other->words);
 	else
 		end_complaint(p, "", key, list, n);
 	fprintf(p->err, "Keys:");

@@ -155,6 +155,8 @@ static const struct phrase {
 	{ "node poweroff", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
 	{ "node fence", "node drain NAME", false,
 	  "The cluster fences lost nodes automatically; if a node is up, drain it instead." },
+	{ "node history", "node load-history NAME", false,
+	  "That command shows the node's load. To see what has happened to the node: events" },
 	{ "node cordon", "node set NAME placement=no" },
 	{ "node rename", "join --replace NODE", false,
 	  "A node cannot be renamed, but another machine can replace it." },
@@ -563,4 +565,22 @@ const char *synonym_instead(const struct cli_command *command, const char *optio
 const struct cli_key *synonym_key(const struct cli_command *command, const char *typed)
 {
 	return cli_key(command, word_here(keys, ARRAY_SIZE(keys), typed));
+}
+
+const struct cli_command *synonym_key_owner(const struct cli *cli,
+					    const struct cli_command *command, const char *key)
+{
+	const struct cli_command *other, *found = NULL;
+	size_t group = strcspn(command->words, " ") + 1;
+
+	for (size_t i = 0; (other = cli_command_at(cli, i)); i++) {
+		if (strncmp(other->words, command->words, group) != 0 ||
+		    strcmp(last_word(other), last_word(command)) != 0 || !cli_is_listed(other) ||
+		    !other->keys || !cli_key(other, key))
+			continue;
+		if (found)
+			return NULL;
+		found = other;
+	}
+	return found;
 }

@@ -45,5 +45,8 @@ const char *synonym_instead(const struct cli_command *command, const char *optio
 
 /* The key of a command for which other tools have that word; NULL if there is none. */
 const struct cli_key *synonym_key(const struct cli_command *command, const char *typed);
+/* The only command with the same group and verb that has the key, such as vm nic set; or NULL. */
+const struct cli_command *synonym_key_owner(const struct cli *cli,
+					    const struct cli_command *command, const char *key);
 
 #endif

@@ -176,9 +176,25 @@ static void line_of_age(struct table *table, const json_t *node)
 		show_line(table, "last known", "the details below may be out of date");
 }
 
+static char *node_bridges_text(const json_t *facts)
+{
+	const json_t *mtus = json_object_get(facts, "bridge_mtus"), *bridge;
+	struct buf text = { 0 };
+	size_t i;
+
+	json_array_foreach(json_object_get(facts, "bridges"), i, bridge) {
+		json_int_t mtu = json_integer_value(json_array_get(mtus, i));
+
+		buf_printf(&text, "%s%s", i ? ", " : "", json_string_value(bridge) ?: "");
+		if (mtu > 0)
+			buf_printf(&text, " (MTU %" JSON_INTEGER_FORMAT ")", mtu);
+	}
+	return buf_steal_str(&text);
+}
+
 static void lines_of_facts(struct table *table, const json_t *facts)
 {
-	_cleanup_(freep) char *bridges = show_texts(json_object_get(facts, "bridges"));
+	_cleanup_(freep) char *bridges = node_bridges_text(facts);
 	_cleanup_(freep) char *networks = show_texts(json_object_get(facts, "networks"));
 	_cleanup_(freep) char *volumes = show_texts(json_object_get(facts, "volumes"));
 	_cleanup_(freep) char *lacks = show_texts(json_object_get(facts, "lacks"));

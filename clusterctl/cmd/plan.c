@@ -384,6 +384,15 @@ static void show_before(const struct printer *printer)
 		       "shows where).\n", n, n == 1 ? " is" : "s are");
 }
 
+/* balance status may advise against the same migrations. */
+static void show_unrestrained(const struct printer *printer)
+{
+	if (printer->planning->kind == PLANNING_BALANCE && printer->planning->plan.steps_n &&
+	    !cli_has(printer->ctl->call, "snapshot"))
+		printf("Unlike the automatic balancer, this plan may move VMs that have moved "
+		       "recently, and use nodes that have failed recently.\n");
+}
+
 static void plan_print(const struct printer *printer)
 {
 	show_before(printer);
@@ -394,6 +403,7 @@ static void plan_print(const struct printer *printer)
 	plan_print_advice(printer);
 	show_left(printer);
 	show_held(printer);
+	show_unrestrained(printer);
 	show_empty(printer);
 	show_cover(printer);
 }

@@ -124,11 +124,18 @@ static char *normalize_setting(const json_t *setting, const char *typed)
 	return normalized ? normalized : mem_strdup(typed);
 }
 
-/* Adds the unit: a user who typed a bare number may have assumed another one. */
+/*
+ * Adds the unit: a user who typed a bare number may have assumed another one. If 0 has a meaning of
+ * its own, the setting's help ends with it.
+ */
 static char *said_of(const json_t *setting, const char *value)
 {
+	static const char zero_is[] = "; 0: ";
+	const char *zero = strstr(field_text(setting, "help"), zero_is);
 	const char *unit = field_text(setting, "unit");
 
+	if (zero && strcmp(value, "0") == 0)
+		return mem_printf("%%s is 0: %s", zero + strlen(zero_is));
 	return mem_printf("%%s is %s%s%s", *value ? value : "empty", *unit ? " " : "", unit);
 }
 

@@ -176,6 +176,9 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 		}
 		table_fit(table, ctl->width);
 		table_write(table, stdout, ctl->colour);
+		if (judged.chosen)
+			printf("A node is as full as its most used resource: memory, CPU or "
+			       "network.\nThe choice gives more weight to memory.\n");
 		say_obstacle(ctl, &judged, vm);
 	}
 	if (judged.snapshot)

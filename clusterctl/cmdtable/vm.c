@@ -239,7 +239,8 @@ static const struct cli_command commands[] = {
 			{ "quick", NULL, "save the VM's memory, and restore it on the other node" },
 			{ "with-disks", NULL, "also copy the VM's local disks" },
 			{ "plan", NULL,
-			  "only show where the VM would go, and how long that would take" },
+			  "only show the destination and duration of a live migration; not with "
+			  "--quick" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_migrate,

@@ -89,7 +89,7 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
 		break;
 	case JUDGE_FULLER:
 		buf_printf(out,
-			   "possible, but another node is emptier (this one would be %u %% full)",
+			   "possible, but another node suits better (this one would be %u %% full)",
 			   judged->fullness / 10);
 		break;
 	case JUDGE_CHOSEN:

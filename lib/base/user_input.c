@@ -383,7 +383,8 @@ const char *input_explain(enum input_kind kind, const char *typed, char room[TYP
 			 typed, typed);
 	else
 		snprintf(room, TYPED_WHY_SIZE,
-			 "%s needs a unit: write %ss for seconds, %sm for minutes or %sms for "
-			 "milliseconds", typed, typed, typed, typed);
+			 "%s needs a unit: write %ss for seconds, %sm for minutes, %sh for hours, "
+			 "%sd for days or %sms for milliseconds", typed, typed, typed, typed, typed,
+			 typed);
 	return room;
 }

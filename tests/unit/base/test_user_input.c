@@ -135,7 +135,8 @@ static void test_explain(void)
 		{ TYPED_SIZE, "4G", NULL },
 		{ TYPED_SIZE, "much", NULL },
 		{ TYPED_TIME, "5",
-		  "5 needs a unit: write 5s for seconds, 5m for minutes or 5ms for milliseconds" },
+		  "5 needs a unit: write 5s for seconds, 5m for minutes, 5h for hours, 5d for days "
+		  "or 5ms for milliseconds" },
 		{ TYPED_YES_NO, "7", NULL },
 		{ TYPED_ADDRESS, "10.0.0.1", NULL },
 		{ TYPED_ADDRESS, "10.0.0.1:5405", "a port is not allowed here: write 10.0.0.1" },

@@ -139,6 +139,12 @@ static void test_lists(void)
 			 "takes effect at the next start: memory 512 -> 1024 MiB; vcpus 2 -> 4\n" },
 		{ .line = "node show n2",
 		  .script = { { "{\"do\":\"node\"}",
+				{ OK("{\"name\":\"n2\",\"facts\":{\"bridges\":[\"a\",\"b\"],"
+				     "\"bridge_mtus\":[9000,0]}}") } },
+			      { "{\"do\":\"fences\"}", { OK("[]") } } },
+		  .out = "  a (MTU 9000), b\n" },
+		{ .line = "node show n2",
+		  .script = { { "{\"do\":\"node\"}",
 				{ OK("{\"id\":2,\"name\":\"n2\",\"facts\":{\"cpus\":4},"
 				     "\"facts_current\":false,"
 				     "\"facts_as_of_ms\":1500000000000}") } },
@@ -592,6 +598,8 @@ static void test_usage_in_json(void)
 		  "quotes", 2 },
 		{ "vm set a priorty=1 --json",
 		  "vm set: unknown key 'priorty'; did you mean 'priority'?", 2 },
+		{ "vm set a mtu=9000 --json",
+		  "vm set: unknown key 'mtu'; that is a key of 'vm nic set'", 2 },
 		{ "vm list --json --froce", "vm list: unknown option --froce", 2 },
 		{ "vm list --json=yes --json", "vm list: --json does not accept a value", 2 },
 		{ "vm stop a --json --timeout", "vm stop: --timeout needs TIME", 2 },

@@ -318,6 +318,10 @@ static void test_why_not_balanced(void)
 		{ .line = "why-not a n2 --json",
 		  .script = { LIVE_CLUSTER, BALANCER(NO("not-ready", "no cluster")) },
 		  .out = "\"balancer\": null" },
+		{ .line = "balance", .script = { LIVE_CLUSTER }, .err = "only a plan",
+		  .out = "Unlike the automatic balancer" },
+		{ .line = "why vm a", .script = { LIVE_CLUSTER, RECORD },
+		  .out = "most used resource" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
