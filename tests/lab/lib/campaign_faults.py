@@ -32,9 +32,12 @@ def pid_of(path):
 
 
 def words_of(pid):
-    """A process's command line; as many words as anybody asks for."""
-    with open(f"/proc/{pid}/cmdline", encoding="utf-8", errors="replace") as words:
-        return [*words.read().split("\0"), "", "", ""]
+    """A process's command line; as many words as anybody asks for. They are empty if the process has ended."""
+    try:
+        with open(f"/proc/{pid}/cmdline", encoding="utf-8", errors="replace") as words:
+            return [*words.read().split("\0"), "", "", ""]
+    except (FileNotFoundError, ProcessLookupError):
+        return ["", "", ""]
 
 
 def agent_of(daemon):
