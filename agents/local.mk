@@ -268,10 +268,12 @@ pkglibexec_PROGRAMS += %D%/clusterd-qemu-hook
 
 # The vm agent of a node that has another processor, for the lab; see its head.
 noinst_PROGRAMS += tests/agents/clusterd-agent-vm-planted
-tests_agents_clusterd_agent_vm_planted_SOURCES = %D%/vm/main.c tests/agents/planted_cpu.c
+tests_agents_clusterd_agent_vm_planted_SOURCES = %D%/vm/main.c tests/agents/planted_cpu.c \
+	tests/agents/planted_events.c
 tests_agents_clusterd_agent_vm_planted_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=virConnectGetDomainCapabilities,--wrap=usage_of_node \
-	-Wl,--wrap=usage_of_guest,--wrap=migration_progress_pass
+	-Wl,--wrap=usage_of_guest,--wrap=migration_progress_pass \
+	-Wl,--wrap=virConnectDomainEventRegisterAny
 tests_agents_clusterd_agent_vm_planted_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 # And a watchdog for a node that has none.

@@ -491,6 +491,11 @@ static void note_told(struct agent *agent, struct guest *guest)
 {
 	guest->told = true;
 	pthread_mutex_lock(&agent->lock);
+	if (!agent->has_events && guest->last.state == DOMAIN_STATE_RUNNING &&
+	    guest->state != DOMAIN_STATE_RUNNING && guest->state != DOMAIN_STATE_UNKNOWN) {
+		agent->event_is_due = true;
+		pthread_cond_signal(&agent->lost_cond);
+	}
 	guest->state = guest->last.state;
 	guest->in_postcopy = domain_state_is_postcopy(&guest->last);
 	pthread_cond_broadcast(&guest->changed);

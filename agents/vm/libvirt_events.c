@@ -18,7 +18,7 @@
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 
-enum { BACKOFF_MIN_MS = 200, BACKOFF_MAX_MS = 2000, CALLBACKS_MAX = 8 };
+enum { BACKOFF_MIN_MS = 200, BACKOFF_MAX_MS = 2000, EVENT_LATE_MS = 1000 };
 
 /* ---------------------------------------------------------------- callbacks */
 
@@ -100,6 +100,9 @@ static int on_lifecycle(virConnectPtr conn, virDomainPtr domain, int event, int 
 	char uuid[VIR_UUID_STRING_BUFLEN];
 	struct guest *guest;
 
+	pthread_mutex_lock(&agent->lock);
+	agent->has_events = true;
+	pthread_mutex_unlock(&agent->lock);
 	if (virDomainGetUUIDString(domain, uuid) < 0)
 		return 0;
 	guest = guest_find(agent, uuid);
@@ -242,15 +245,33 @@ enum { CALLBACKS = sizeof(callbacks) / sizeof(callbacks[0]) };
 
 /* ---------------------------------------------------------------- the keeper */
 
-static int listen_to_events(struct agent *agent, virConnectPtr conn, int ids[CALLBACKS])
+/* The ids of the registered callbacks; -1: none. */
+struct subscription {
+	int ids[CALLBACKS], panics;
+};
+
+static int events_subscribe(struct agent *agent, virConnectPtr conn, struct subscription *ret)
 {
+	memset(ret, -1, sizeof(*ret));
 	for (size_t i = 0; i < CALLBACKS; i++) {
-		ids[i] = virConnectDomainEventRegisterAny(conn, NULL, callbacks[i].id,
-							  callbacks[i].call, agent, NULL);
-		if (ids[i] < 0)
+		ret->ids[i] = virConnectDomainEventRegisterAny(conn, NULL, callbacks[i].id,
+							       callbacks[i].call, agent, NULL);
+		if (ret->ids[i] < 0)
 			return -ENOTCONN;
 	}
-	return virConnectRegisterCloseCallback(conn, on_close, agent, NULL) < 0 ? -ENOTCONN : 0;
+	/* Only the QEMU driver has these events. */
+	ret->panics = virConnectDomainQemuMonitorEventRegister(conn, NULL, "GUEST_PANICKED",
+							       on_panic, agent, NULL, 0);
+	return 0;
+}
+
+static void events_unsubscribe(virConnectPtr conn, const struct subscription *subscription)
+{
+	if (subscription->panics >= 0)
+		virConnectDomainQemuMonitorEventDeregister(conn, subscription->panics);
+	for (size_t i = 0; i < CALLBACKS; i++)
+		if (subscription->ids[i] >= 0)
+			virConnectDomainEventDeregisterAny(conn, subscription->ids[i]);
 }
 
 /* Everything that was known from events is in doubt now: life changes, and all is looked at. */
@@ -272,49 +293,73 @@ static void set_connected(struct agent *agent, bool connected, const char *why)
 		return; /* the counter is full: it is ringing */
 }
 
-static void wait_until_lost(struct agent *agent)
+/* Returns true if the first event is overdue, or false once the connection is lost. */
+static bool await_missing_event(struct agent *agent)
 {
+	bool is_missing = false;
+
 	pthread_mutex_lock(&agent->lock);
-	while (!agent->lost)
-		pthread_cond_wait(&agent->lost_cond, &agent->lock);
+	while (!agent->lost && !is_missing) {
+		struct timespec until = clock_deadline(EVENT_LATE_MS);
+
+		if (!agent->event_is_due) {
+			pthread_cond_wait(&agent->lost_cond, &agent->lock);
+			continue;
+		}
+		while (!agent->lost && pthread_cond_clockwait(&agent->lost_cond, &agent->lock,
+							      CLOCK_MONOTONIC, &until) == 0)
+			;
+		agent->event_is_due = false;
+		is_missing = !agent->lost && !agent->has_events;
+	}
 	pthread_mutex_unlock(&agent->lock);
+	return is_missing;
+}
+
+/*
+ * An event that libvirtd queues just as its last subscriber leaves blocks the queue, until all
+ * subscribers leave once more (migrate/libvirt/README.md). Leaving can cause the same block, so it
+ * is no use as a precaution.
+ */
+static void listen_until_lost(struct agent *agent, virConnectPtr conn,
+			      struct subscription *subscription)
+{
+	while (await_missing_event(agent)) {
+		fprintf(stderr, "agent kind=vm no-events reason=\"libvirtd sends no events, so the "
+				"agent subscribes again; if this repeats, restart libvirtd\"\n");
+		events_unsubscribe(conn, subscription);
+		if (events_subscribe(agent, conn, subscription) < 0)
+			return;
+		guest_queue_all(agent, (struct guest_look){ 0 });
+	}
 }
 
 /* One life of the connection. True if there was one. */
 static bool keep_once(struct agent *agent)
 {
 	struct libvirt_connection link = { .uri = agent->uri };
-	int ids[CALLBACKS];
+	struct subscription subscription;
 	virConnectPtr conn;
 
 	pthread_mutex_lock(&agent->lock);
-	agent->lost = false;
+	agent->lost = agent->has_events = agent->event_is_due = false;
 	pthread_mutex_unlock(&agent->lock);
 	if (connection_get(&link, &conn) < 0) {
 		set_connected(agent, false, connection_error());
 		return false;
 	}
-	memset(ids, -1, sizeof(ids));
-	if (listen_to_events(agent, conn, ids) == 0) {
-		/* Only the QEMU driver has these events. */
-		int panics = virConnectDomainQemuMonitorEventRegister(conn, NULL, "GUEST_PANICKED",
-								      on_panic, agent, NULL, 0);
-
+	if (events_subscribe(agent, conn, &subscription) == 0 &&
+	    virConnectRegisterCloseCallback(conn, on_close, agent, NULL) == 0) {
 		if (!agent->status_watched)
 			vm_status_watch(agent);
 		set_connected(agent, true, "");
 		guest_adopt_all(agent, conn, NULL);
-		wait_until_lost(agent);
+		listen_until_lost(agent, conn, &subscription);
 		set_connected(agent, false, "the connection was lost");
-		if (panics >= 0)
-			virConnectDomainQemuMonitorEventDeregister(conn, panics);
 	} else {
 		set_connected(agent, false, connection_error());
 	}
-	for (size_t i = 0; i < CALLBACKS; i++) {
-		if (ids[i] >= 0)
-			virConnectDomainEventDeregisterAny(conn, ids[i]);
-	}
+	events_unsubscribe(conn, &subscription);
 	virConnectUnregisterCloseCallback(conn, on_close);
 	connection_close(&link);
 	return true;

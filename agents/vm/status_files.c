@@ -19,9 +19,10 @@ static void status_file_queue_look(struct agent *agent, const char *name, size_t
 	struct guest *guest = NULL;
 
 	pthread_mutex_lock(&agent->lock);
+	/* If libvirt sends no events, this is the only sign of an arrival. */
 	for (size_t i = 0; i < agent->guests_n && !guest; i++)
-		if (agent->guests[i]->state != DOMAIN_STATE_ABSENT && agent->guests[i]->name &&
-		    strlen(agent->guests[i]->name) == len &&
+		if ((agent->guests[i]->state != DOMAIN_STATE_ABSENT || !agent->has_events) &&
+		    agent->guests[i]->name && strlen(agent->guests[i]->name) == len &&
 		    memcmp(agent->guests[i]->name, name, len) == 0)
 			guest = agent->guests[i];
 	pthread_mutex_unlock(&agent->lock);

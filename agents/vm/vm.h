@@ -185,6 +185,8 @@ struct agent {
 	unsigned life;         /* of the connection; +1 with each */
 	char why[VM_WHY_SIZE]; /* not connected: why */
 	bool lost;             /* the event connection broke */
+	bool has_events;       /* that connection has delivered a lifecycle event */
+	bool event_is_due;     /* a look has found a change for which libvirt sends one */
 	pthread_cond_t lost_cond;
 	bool status_watched; /* the keeper's alone */
 
