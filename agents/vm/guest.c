@@ -487,19 +487,35 @@ static const char *absent_text(const struct guest *guest, int stopped)
 	}
 }
 
-static void note_told(struct agent *agent, struct guest *guest)
+void agent_expect_event(struct agent *agent)
 {
-	guest->told = true;
 	pthread_mutex_lock(&agent->lock);
-	if (!agent->has_events && guest->last.state == DOMAIN_STATE_RUNNING &&
-	    guest->state != DOMAIN_STATE_RUNNING && guest->state != DOMAIN_STATE_UNKNOWN) {
+	if (!agent->has_events) {
 		agent->event_is_due = true;
 		pthread_cond_signal(&agent->lost_cond);
 	}
+	pthread_mutex_unlock(&agent->lock);
+}
+
+static bool change_has_event(enum domain_state_kind before, enum domain_state_kind after)
+{
+	return before != DOMAIN_STATE_UNKNOWN && after != DOMAIN_STATE_UNKNOWN &&
+	       (before == DOMAIN_STATE_RUNNING) != (after == DOMAIN_STATE_RUNNING);
+}
+
+static void note_told(struct agent *agent, struct guest *guest)
+{
+	bool has_event;
+
+	guest->told = true;
+	pthread_mutex_lock(&agent->lock);
+	has_event = change_has_event(guest->state, guest->last.state);
 	guest->state = guest->last.state;
 	guest->in_postcopy = domain_state_is_postcopy(&guest->last);
 	pthread_cond_broadcast(&guest->changed);
 	pthread_mutex_unlock(&agent->lock);
+	if (has_event)
+		agent_expect_event(agent);
 }
 
 Wire__DomainNews *guest_news_about(struct agent *agent, struct guest *guest)

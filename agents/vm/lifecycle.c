@@ -417,6 +417,8 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	tpm_keeper_after_start(request->guest->uuid, outcome.code == OUTCOME_OK);
 	disk_error_explain(start->disks, start->n_disks, "this node", outcome.text, text,
 			   sizeof(text));
+	if (outcome.code == OUTCOME_OK)
+		agent_expect_event(request->agent);
 	guest_tell_started(request->agent, request->guest, link);
 	request_finish(request, link, request_code(outcome.code), text, chain.digest);
 }

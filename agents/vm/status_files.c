@@ -14,20 +14,28 @@
 
 #define STATUS_DIR "/run/libvirt/qemu"
 
+/* If libvirt sends no events, the file is the only sign that an absent guest arrives. */
+static bool may_own_file(const struct agent *agent, const struct guest *guest, const char *name,
+			 size_t len)
+{
+	return (guest->state != DOMAIN_STATE_ABSENT || !agent->has_events) && guest->name &&
+	       strlen(guest->name) == len && memcmp(guest->name, name, len) == 0;
+}
+
+/* The table only grows, so it may also have removed VMs of that name. */
 static void status_file_queue_look(struct agent *agent, const char *name, size_t len)
 {
-	struct guest *guest = NULL;
-
 	pthread_mutex_lock(&agent->lock);
-	/* If libvirt sends no events, this is the only sign of an arrival. */
-	for (size_t i = 0; i < agent->guests_n && !guest; i++)
-		if ((agent->guests[i]->state != DOMAIN_STATE_ABSENT || !agent->has_events) &&
-		    agent->guests[i]->name && strlen(agent->guests[i]->name) == len &&
-		    memcmp(agent->guests[i]->name, name, len) == 0)
-			guest = agent->guests[i];
-	pthread_mutex_unlock(&agent->lock);
-	if (guest)
+	for (size_t i = 0; i < agent->guests_n; i++) {
+		struct guest *guest = agent->guests[i];
+
+		if (!may_own_file(agent, guest, name, len))
+			continue;
+		pthread_mutex_unlock(&agent->lock);
 		guest_queue_event(agent, guest, (struct guest_look){ .live = true });
+		pthread_mutex_lock(&agent->lock);
+	}
+	pthread_mutex_unlock(&agent->lock);
 }
 
 static void on_written(int watch, int fd, int events, void *context)

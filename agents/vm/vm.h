@@ -186,7 +186,7 @@ struct agent {
 	char why[VM_WHY_SIZE]; /* not connected: why */
 	bool lost;             /* the event connection broke */
 	bool has_events;       /* that connection has delivered a lifecycle event */
-	bool event_is_due;     /* a look has found a change for which libvirt sends one */
+	bool event_is_due;     /* something has happened for which libvirt sends one */
 	pthread_cond_t lost_cond;
 	bool status_watched; /* the keeper's alone */
 
@@ -221,6 +221,8 @@ int agent_run(const char *uri, const char *key);
 
 /* Starts the thread that keeps the event connection. */
 int vm_link_start(struct agent *agent);
+/* A guest has begun or ceased to run. That thread acts if libvirt still sends no event. */
+void agent_expect_event(struct agent *agent);
 
 /* ---- status_files.c */
 

@@ -13,9 +13,11 @@ n2_sees_pause() {
 }
 
 lab exec n2 touch /etc/lab/no-events
-tell_own_load n2
-add_on $name n1
+lab exec n3 touch /etc/lab/no-events
+tell_own_load n2 n3
+add_on $name n3
 one_boot=$(boot $name)
+until_true "the agent of n3 misses the events of the start" has_noticed n3
 
 note "migrations work without events"
 done_ ctl vm migrate $name n2 --live
