@@ -216,6 +216,7 @@ check_PROGRAMS += %D%/bench/floor
 %C%_bench_floor_SOURCES = %D%/bench/floor.c
 %C%_bench_floor_LDADD = $(CPG_LIBS)
 EXTRA_DIST += %D%/models/README.md %D%/models/run %D%/models/two_node.pml
+EXTRA_DIST += %D%/models/disk_witness.pml
 
 # The store on a disk that fails and lies. What the store asks of the system is taken to the crashfs.
 check_LIBRARIES += %D%/fault/libfault.a
