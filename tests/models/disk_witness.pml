@@ -147,7 +147,7 @@ inline forget_proofs(n)
 	verified[n] = false
 }
 
-/* What no node will read any more would only multiply the states. */
+/* The variables of a finished round are cleared, because they would only multiply the states. */
 inline tidy_round()
 {
 	if

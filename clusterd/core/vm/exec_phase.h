@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the handlers of a VM's phases in exec_vm.c and exec_migration.c share. */
+/* These helpers are shared by the phase handlers in exec_vm.c and exec_migration.c. */
 #ifndef CLUSTERD_CORE_VM_EXEC_PHASE_H
 #define CLUSTERD_CORE_VM_EXEC_PHASE_H
 
