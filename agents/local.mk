@@ -197,6 +197,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/volume/portal_trial.h \
 	%D%/volume/reservation_test.c \
 	%D%/volume/reservation_test.h \
+	%D%/volume/witness_call.c \
+	%D%/volume/witness_call.h \
 	%D%/volume/scan_luns.c \
 	%D%/volume/scan_luns.h \
 	%D%/volume/step_process.c \

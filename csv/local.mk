@@ -25,6 +25,8 @@ noinst_LIBRARIES += %D%/libcsv.a
 	%D%/status.h \
 	%D%/vm_lease.c \
 	%D%/vm_lease.h \
+	%D%/witness_race.c \
+	%D%/witness_race.h \
 	%D%/volume.c \
 	%D%/volume.h
 unit_tests += \

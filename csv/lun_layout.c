@@ -10,17 +10,19 @@
 #include "base/crc32c.h"
 
 /* Each record: its magic, the checksum of the rest, and the rest. */
-enum { SLOTS_AT = 3 << 19, CUTS_AT = 2 << 20 };
+enum { SLOTS_AT = 3 << 19, CUTS_AT = 2 << 20, CLAIMS_AT = 5 << 19 };
 enum { MAGIC_SIZE = 4, CRC_AT = 4, BODY_AT = 8, UUID_LEN = AREA_UUID_SIZE - 1, VERSION = 1 };
 
-static const char header_magic[] = "CSVH", heartbeat_magic[] = "CSVB";
+static const char header_magic[] = "CSVH", heartbeat_magic[] = "CSVB", claim_magic[] = "CSVQ";
 static const char cuts_magic[] = "CSVC", lease_magic[] = "CSVL", slot_magic[] = "CSVW";
 
 static_assert(BODY_AT + UUID_LEN + 4 + 8 + 8 == AREA_LEASE_SIZE, "a lease fills its record");
 static_assert(AREA_HEADER + (AREA_NODES + 1) * AREA_BLOCK <= SLOTS_AT, "heartbeats fit");
 static_assert(SLOTS_AT + (AREA_NODES + 1) * AREA_BLOCK <= CUTS_AT, "words fit");
 static_assert(BODY_AT + 8 + UUID_LEN + AREA_MESSAGE_MAX <= AREA_BLOCK, "a word fits its block");
-static_assert(CUTS_AT + (AREA_NODES + 1) * AREA_BLOCK <= AREA_SIZE / 2, "cuts fit");
+static_assert(CUTS_AT + (AREA_NODES + 1) * AREA_BLOCK <= CLAIMS_AT, "cuts fit");
+static_assert(CLAIMS_AT + AREA_NODES * AREA_CLAIM_COPIES * AREA_BLOCK <= AREA_SIZE / 2,
+	      "claims fit");
 static_assert(AREA_SIZE / 2 + AREA_NODES * AREA_TABLE_SIZE == AREA_SIZE, "leases fit");
 
 uint64_t lun_area_beat_offset(uint32_t node)
@@ -39,6 +41,12 @@ uint64_t lun_area_cuts_offset(uint32_t node)
 {
 	assert(node >= 1 && node <= AREA_NODES);
 	return CUTS_AT + (uint64_t)node * AREA_BLOCK;
+}
+
+uint64_t lun_area_claim_offset(uint32_t node)
+{
+	assert(node >= 1 && node <= AREA_NODES);
+	return CLAIMS_AT + (uint64_t)(node - 1) * AREA_CLAIM_COPIES * AREA_BLOCK;
 }
 
 uint64_t lun_area_table_offset(uint32_t node)
@@ -239,6 +247,27 @@ int lun_area_decode_cuts(const uint8_t block[AREA_BLOCK], struct lun_cuts *ret)
 	for (size_t i = 0; r == 0 && i < AREA_NODES; i++)
 		ret->keys[i] = get64(block + BODY_AT + i * 8);
 	return r;
+}
+
+int lun_area_encode_claim(const struct lun_witness_claim *claim, uint8_t ret[AREA_BLOCK])
+{
+	if (strnlen(claim->cluster, AREA_UUID_SIZE) != UUID_LEN)
+		return -EINVAL;
+	memset(ret, 0, AREA_BLOCK);
+	memcpy(put64(ret + BODY_AT, claim->epoch), claim->cluster, UUID_LEN);
+	record_seal(ret, AREA_BLOCK, claim_magic);
+	return 0;
+}
+
+int lun_area_decode_claim(const uint8_t block[AREA_BLOCK], struct lun_witness_claim *ret)
+{
+	int r = record_open(block, AREA_BLOCK, claim_magic);
+
+	if (r < 0)
+		return r;
+	*ret = (struct lun_witness_claim){ .epoch = get64(block + BODY_AT) };
+	memcpy(ret->cluster, block + BODY_AT + sizeof(ret->epoch), UUID_LEN);
+	return 0;
 }
 
 int lun_area_encode_lease(const struct lun_vm_lease *lease, uint8_t ret[AREA_LEASE_SIZE])

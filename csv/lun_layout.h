@@ -9,6 +9,8 @@
  *	  + 4 KiB * n	message of node n to the others, while the network does not connect them
  *	2 MiB
  *	  + 4 KiB * n	keys that node n has cut off
+ *	2.5 MiB		claim of node 1 to the disk witness, in 4 copies of 4 KiB
+ *	  + 16 KiB	claim of node 2, …
  *	4 MiB		leases of node 1: 1024 records of 64 bytes, one for each VM
  *	  + 64 KiB	leases of node 2, …
  *
@@ -34,6 +36,7 @@ enum {
 	AREA_SIZE = 8 << 20,
 	AREA_BLOCK = 4096,
 	AREA_NODES = 64,
+	AREA_CLAIM_COPIES = 4,
 	AREA_LEASES = 1024,		/* VMs of one node on one volume */
 	AREA_LEASE_SIZE = 64,
 	AREA_TABLE_SIZE = AREA_LEASES * AREA_LEASE_SIZE,
@@ -70,6 +73,12 @@ struct lun_cuts {
 	uint64_t keys[AREA_NODES];
 };
 
+/* A node's claim to the disk witness. See witness_race.h. */
+struct lun_witness_claim {
+	char cluster[AREA_UUID_SIZE];
+	uint64_t epoch;
+};
+
 /* A node's lease of a VM. See vm_lease.h. */
 struct lun_vm_lease {
 	char vm[AREA_UUID_SIZE];	/* uuid, lower case with dashes */
@@ -83,6 +92,7 @@ enum { AREA_HEADER = 1 << 20 };
 uint64_t lun_area_beat_offset(uint32_t node);
 uint64_t lun_area_slot_offset(uint32_t node);
 uint64_t lun_area_cuts_offset(uint32_t node);
+uint64_t lun_area_claim_offset(uint32_t node);
 uint64_t lun_area_table_offset(uint32_t node);
 
 /* -EINVAL: an invalid uuid or name; ret is left alone then. */
@@ -98,6 +108,9 @@ int lun_area_decode_slot(const uint8_t block[AREA_BLOCK], struct mailbox_slot *r
 
 void lun_area_encode_cuts(const struct lun_cuts *cuts, uint8_t ret[AREA_BLOCK]);
 int lun_area_decode_cuts(const uint8_t block[AREA_BLOCK], struct lun_cuts *ret);
+
+int lun_area_encode_claim(const struct lun_witness_claim *claim, uint8_t ret[AREA_BLOCK]);
+int lun_area_decode_claim(const uint8_t block[AREA_BLOCK], struct lun_witness_claim *ret);
 
 int lun_area_encode_lease(const struct lun_vm_lease *lease, uint8_t ret[AREA_LEASE_SIZE]);
 int lun_area_decode_lease(const uint8_t record[AREA_LEASE_SIZE], struct lun_vm_lease *ret);

@@ -146,6 +146,7 @@ check_LIBRARIES += %D%/sim/libworld.a
 	%D%/sim/model/host_postcopy.c \
 	%D%/sim/model/host_power.c \
 	%D%/sim/model/host_private.h \
+	%D%/sim/model/lun.c \
 	%D%/sim/model/machine.c \
 	%D%/sim/model/machine_memory.c \
 	%D%/sim/model/storage_backend.c \

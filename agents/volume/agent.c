@@ -18,6 +18,7 @@
 #include "agents/volume/reservation_test.h"
 #include "agents/volume/scan_luns.h"
 #include "agents/volume/step_process.h"
+#include "agents/volume/witness_call.h"
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
@@ -63,6 +64,7 @@ struct volume_agent {
 	struct volume_call *calls[CALLS_MAX];
 	bool is_late[CALLS_MAX];
 	struct portal_trial trial;
+	struct witness_call witness;
 	struct lvm_found *found; /* on the LUN of an unlisted volume; NULL: not listed yet */
 
 	Wire__VolumeNews *told;
@@ -508,6 +510,26 @@ static int take_order(struct volume_agent *agent, Wire__VolumeOrder *order,
 	return 0;
 }
 
+/* A race is no new order: that would let a node which has lost register its key again. */
+static int take_race(struct volume_agent *agent, const Wire__VolumeOrder *order,
+		     char why[VOLUME_WHY_SIZE])
+{
+	const struct volume_driver *driver = NULL;
+	struct volume_spec spec;
+	char *secret;
+	int r = volume_order_check(agent, order, &driver, why);
+
+	if (r < 0)
+		return r;
+	secret = secret_of(order);
+	spec = spec_of(order, secret);
+	spec.place = &agent->place;
+	witness_call_begin(&agent->witness, agent->channel, order->race, spec, !agent->order);
+	explicit_bzero(secret, strlen(secret));
+	free(secret);
+	return 0;
+}
+
 /* Runs in a process that exists for this alone: nothing else waits for it. */
 static void answer_survey(struct volume_agent *agent, uint64_t id, const Wire__Survey *survey)
 {
@@ -536,8 +558,9 @@ static void take_request(struct volume_agent *agent, uint64_t id, Wire__AgentReq
 		return;
 	}
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_VOLUME)
-		r = take_order(agent, request->volume, why);
-	if (r == 0)
+		r = request->volume->race ? take_race(agent, request->volume, why)
+					  : take_order(agent, request->volume, why);
+	if (r == 0 && !request->volume->race)
 		request->body_case = WIRE__AGENT_REQUEST__BODY__NOT_SET;
 	reply.code = r == 0 ? WIRE__AGENT_REPLY__CODE__OK : WIRE__AGENT_REPLY__CODE__REFUSED;
 	if (r < 0)
@@ -766,16 +789,16 @@ static uint64_t make_it_so(struct volume_agent *agent, uint64_t now_ms)
 
 static int wait_for_something(struct volume_agent *agent, uint64_t until_ms)
 {
-	struct pollfd fds[2 + CALLS_MAX];
+	struct pollfd fds[3 + CALLS_MAX];
 	uint64_t now_ms = clock_ms(), wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
 
 	channel_poll_fds(agent->channel, fds);
-	for (size_t i = 0; i < CALLS_MAX; i++)
-		fds[2 + i] = (struct pollfd){
-			.fd = agent->calls[i] ? volume_call_fd(agent->calls[i]) : -1,
-			.events = POLLIN,
-		};
-	if (poll(fds, 2 + CALLS_MAX, (int)(wait_ms < TURN_MS ? wait_ms : TURN_MS)) < 0 &&
+	for (size_t i = 0; i <= CALLS_MAX; i++) {
+		struct volume_call *call = i < CALLS_MAX ? agent->calls[i] : agent->witness.call;
+
+		fds[2 + i] = (struct pollfd){ call ? volume_call_fd(call) : -1, POLLIN };
+	}
+	if (poll(fds, ARRAY_SIZE(fds), (int)(wait_ms < TURN_MS ? wait_ms : TURN_MS)) < 0 &&
 	    errno != EINTR)
 		return -errno;
 	return channel_flush(agent->channel);
@@ -794,6 +817,7 @@ static void volume_agent_serve(struct volume_agent *agent)
 		if (agent->order)
 			portal_trial_run(&agent->trial, agent->order->volume->trial, &agent->spec,
 					 now_ms);
+		witness_call_check(&agent->witness, agent->channel, now_ms);
 		news_ms = volume_report_send(agent, now_ms);
 		steps_ms = news_ms < steps_ms ? news_ms : steps_ms;
 		r = wait_for_something(agent, calls_ms < steps_ms ? calls_ms : steps_ms);
@@ -817,6 +841,7 @@ int volume_agent_run(const struct volume_options *options)
 	for (size_t i = 0; i < CALLS_MAX; i++)
 		volume_call_free(agent.calls[i]);
 	volume_call_free(agent.trial.call);
+	volume_call_free(agent.witness.call);
 	free(agent.found);
 	forget_order(&agent);
 	wire_free(agent.told);

@@ -304,6 +304,13 @@ static bool step_goes_on(struct volume_call *call)
 	       activity_has_moved(call->keeper, &call->activity);
 }
 
+void volume_call_kill(struct volume_call *call, uint64_t now_ms)
+{
+	kill(call->keeper, SIGTERM);
+	call->is_killed = true;
+	call->due_ms = now_ms + VOLUME_CALL_GRACE_MS;
+}
+
 enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_ms,
 					 uint64_t *ret_when_ms, struct reconcile_end *ret_end)
 {
@@ -316,9 +323,7 @@ enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_
 	if (now_ms >= call->due_ms && !call->is_killed && step_goes_on(call)) {
 		call->due_ms = now_ms + call->timeout_ms;
 	} else if (now_ms >= call->due_ms && !call->is_killed) {
-		kill(call->keeper, SIGTERM);
-		call->is_killed = true;
-		call->due_ms = now_ms + VOLUME_CALL_GRACE_MS;
+		volume_call_kill(call, now_ms);
 	} else if (now_ms >= call->due_ms) {
 		call->is_late = true;
 		call->due_ms = UINT64_MAX;

@@ -45,6 +45,9 @@ enum volume_call_state { VOLUME_CALL_RUNS, VOLUME_CALL_LATE, VOLUME_CALL_ENDED }
 enum volume_call_state volume_call_check(struct volume_call *call, uint64_t now_ms,
 					 uint64_t *ret_when_ms, struct reconcile_end *ret_end);
 
+/* Ends the call before its time; volume_call_check() still has to collect it. */
+void volume_call_kill(struct volume_call *call, uint64_t now_ms);
+
 /* Leaves what still runs to its keeper. NULL is fine. */
 void volume_call_free(struct volume_call *call);
 

@@ -17,14 +17,24 @@ bool confirm_can_ask(const char *option)
 	return false;
 }
 
-bool confirm_ask(const char *question, const char *word)
+static bool user_agrees(const char *question, const char *word)
 {
 	char answer[ANSWER_MAX] = "";
 
 	fprintf(stderr, word ? "%s: " : "%s [y/N] ", question);
 	if (fgets(answer, sizeof(answer), stdin))
 		answer[strcspn(answer, "\n")] = '\0';
-	if (word ? strcmp(answer, word) == 0 : answer[0] == 'y' || answer[0] == 'Y')
+	return word ? strcmp(answer, word) == 0 : answer[0] == 'y' || answer[0] == 'Y';
+}
+
+bool confirm_offer(const char *question)
+{
+	return user_agrees(question, NULL);
+}
+
+bool confirm_ask(const char *question, const char *word)
+{
+	if (user_agrees(question, word))
 		return true;
 	ctl_say("Nothing was changed");
 	return false;

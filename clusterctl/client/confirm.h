@@ -17,4 +17,7 @@ bool confirm_can_ask(const char *option);
  */
 bool confirm_ask(const char *question, const char *word);
 
+/* Asks whether to do something more after a command has succeeded. */
+bool confirm_offer(const char *question);
+
 #endif

@@ -45,6 +45,8 @@ static void print_head(const json_t *status)
 	       field_number(quorum, "present"),
 	       json_array_size(json_object_get(quorum, "voters")), field_number(quorum,
 	  "needed"));
+	if (*field_text(quorum, "disk_witness"))
+		printf("witness  volume %s\n", field_text(quorum, "disk_witness"));
 	if (show_is_old(status))
 		printf("as of    %s; this node has no newer information\n",
 		       show_time(time, field_number(status, "as_of_ms")));

@@ -15,6 +15,7 @@
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmd/volume_existing.h"
 #include "clusterctl/cmd/volume_portals.h"
+#include "clusterctl/cmd/volume_witness.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -88,6 +89,7 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "refused", field_text(volume, "refusal"));
 	show_line(table, "note", waits);
 	show_line(table, "owner", field_text(volume, "owner_name"));
+	show_line(table, "disk witness", field_text(volume, "witness"));
 	if (size)
 		show_line(table, "size", text_format_mib(text, size));
 	show_line(table, "resize", grows);
@@ -252,11 +254,11 @@ int volume_finish_plan(struct ctl *ctl, json_t *verdict, const char *name)
 	return change_finish(ctl, verdict, &(struct change){ .name = name, .done = "%s is fine" });
 }
 
-/* The value of the last change of the portals, for the caller to free; NULL: there is none. */
-static char *portals_among(const json_t *changes)
+/* The value of the last change of a key, for the caller to free; NULL: there is none. */
+static char *value_among(const json_t *changes, const char *key)
 {
 	for (size_t i = json_array_size(changes); i-- > 0;)
-		if (field_is(json_array_get(changes, i), "key", "portals"))
+		if (field_is(json_array_get(changes, i), "key", key))
 			return mem_strdup(field_text(json_array_get(changes, i), "value"));
 	return NULL;
 }
@@ -264,7 +266,8 @@ static char *portals_among(const json_t *changes)
 static int change_and_wait(struct ctl *ctl, const char *body, json_t *fields,
 			   const struct buf *secret, const char *state, const struct change *change)
 {
-	_cleanup_(freep) char *portals = portals_among(json_object_get(fields, "changes"));
+	_cleanup_(freep) char *portals = value_among(json_object_get(fields, "changes"), "portals");
+	_cleanup_(freep) char *witness = value_among(json_object_get(fields, "changes"), "witness");
 	json_t *verdict = NULL, *request = request_of(body, fields, secret);
 	struct ctl_error error = { 0 };
 	int exit;
@@ -278,7 +281,10 @@ static int change_and_wait(struct ctl *ctl, const char *body, json_t *fields,
 	exit = ctl->wait && state ? volume_await_state(ctl, change->name, state) : EXIT_OK;
 	if (ctl->wait && portals && !volume_portals_await(ctl, change->name, portals, &error))
 		exit = ctl_fail(ctl, &error);
-	if (exit == EXIT_OK && cli_has(ctl->call, "existing"))
+	if (exit == EXIT_OK && ctl->wait && witness &&
+	    !volume_witness_await(ctl, change->name, strcmp(witness, "yes") == 0, &error))
+		exit = ctl_fail(ctl, &error);
+	if (exit == EXIT_OK && state && cli_has(ctl->call, "existing"))
 		return volume_existing_finish(ctl, change->name, verdict, change->done);
 	if (exit == EXIT_OK)
 		return change_finish(ctl, verdict, change);
@@ -385,6 +391,17 @@ static bool check_unused(struct ctl *ctl, const char *wwid, struct ctl_error *re
 	return ok;
 }
 
+static int offer_as_witness(struct ctl *ctl, const char *name)
+{
+	const struct change change = { .name = name, .done = "%s is the disk witness" };
+
+	if (!ctl->wait || !cli_has(ctl->call, "device") || cli_has(ctl->call, "plan") ||
+	    !volume_witness_offer(ctl, name))
+		return EXIT_OK;
+	return change_and_wait(ctl, "volume_set", volume_setting(name, "witness", "yes"), NULL,
+			       NULL, &change);
+}
+
 int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char *driver,
 		       const char *from)
 {
@@ -401,6 +418,7 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 	bool existing = cli_has(call, "existing");
 	bool takes_lun = cli_has(call, "format-anyway") || (existing && cli_has(call, "device"));
 	json_t *volume;
+	int exit;
 
 	if (existing && volume_existing_is_added(ctl, change.name, driver, field, from))
 		return change_and_wait(ctl, "volume_set",
@@ -414,9 +432,10 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 		json_decref(volume);
 		return ctl_fail(ctl, &error);
 	}
-	return change_and_wait(ctl, "volume_add",
+	exit = change_and_wait(ctl, "volume_add",
 			       json_pack("{s:o}", "volume", volume_with_purpose(volume, call)),
 			       &secret, "online", &change);
+	return exit == EXIT_OK ? offer_as_witness(ctl, change.name) : exit;
 }
 
 /* ---------------------------------------------------------------- what is wanted of it */

@@ -9,6 +9,7 @@ static const struct cli_key volume_keys[] = {
 	  CLI_SECONDS },
 	{ "portals", "ADDRESS:PORT,...",
 	  "full list of iSCSI portals; applied once each node has tested them" },
+	{ "witness", "yes|no", "let this LUN decide which of two nodes continues alone" },
 	{ "drop", "VM/FILE", "delete a disk that no longer belongs to any VM (lvm)" },
 	{ "adopt", "VM/FILE:MIB:NUMBER", "register a disk again after clusterd --restore (lvm)" },
 	{ 0 },
@@ -112,6 +113,7 @@ static const struct cli_command commands[] = {
 			"logged in use the new values at their next login. To test them, take the "
 			"volume offline and bring it online again.",
 		.example = "  clusterctl volume set data1 --ask-secret\n"
+			   "  clusterctl volume set data1 witness=yes\n"
 			   "  clusterctl volume set data1 portals=192.0.2.20:3260,192.0.2.21:3260\n"
 			   "  clusterctl volume set data1 user=nodes array_failover=120 "
 			   "--ask-secret",

@@ -5,11 +5,14 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
-#include "domain/volume_path.h"
+#include "clusterd/core/volume/volume.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "messages/fence.h"
+#include "messages/witness.h"
 
 /* Agents whose device is a part of the machine that it switches. */
 static const char *const built_in[] = {
@@ -45,40 +48,16 @@ static const Wire__Fence *only_built_in(const struct state *state, uint32_t node
 	return found;
 }
 
-static bool on_lun(const struct state *state, const char *path)
+/* The caller frees the advice. is_for_luns: a proof that covers only VMs on LUNs would help. */
+static char *what_to_do(const struct state *state, bool is_for_luns)
 {
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
-		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
-		const char *target = volume->target;
+	const Wire__Volume *volume = is_for_luns ? witness_candidate(state) : NULL;
 
-		if (*volume->wwid && domain_path_on_volume(path, &target, 1, NULL))
-			return true;
-	}
-	return false;
-}
-
-/* A lost node is cut off from all that it writes, which a majority of three or more can commit. */
-static bool can_be_cut_off(const struct state *state, const Wire__Vm *vm)
-{
-	size_t disks = 0;
-
-	for (size_t i = 0; vm->essence && i < vm->essence->n_disks; i++) {
-		const Wire__Disk *disk = vm->essence->disks[i];
-
-		if (!*disk->source || disk->readonly)
-			continue;
-		if (!on_lun(state, disk->source))
-			return false;
-		disks++;
-	}
-	return disks && state_cluster(state)->n_voters >= 3;
-}
-
-static const char *what_to_do(const struct state *state)
-{
+	if (volume)
+		return mem_printf(MSG_WITNESS_USE_IT, volume->name, volume->name);
 	if (state_cluster(state)->n_voters >= 3 && !state_setting_number(state, SET_FENCE_SELF))
-		return MSG_POWER_LOSS_SELF_FENCE;
-	return MSG_POWER_LOSS_ADD_SWITCH;
+		return mem_strdup(MSG_POWER_LOSS_SELF_FENCE);
+	return mem_strdup(MSG_POWER_LOSS_ADD_SWITCH);
 }
 
 bool power_loss_is_covered(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
@@ -86,19 +65,21 @@ bool power_loss_is_covered(const struct view_source *source, const Wire__Vm *vm,
 {
 	const Wire__Node *owner = vm->owner ? state_node(source->state, vm->owner) : NULL;
 	const Wire__Fence *fence = owner ? only_built_in(source->state, vm->owner) : NULL;
+	_cleanup_(freep) char *advice = NULL;
 
 	ret_why[0] = '\0';
 	if (!fence || proof_needs_no_device(source->state, owner) ||
-	    can_be_cut_off(source->state, vm))
+	    (proof_can_cut_off(source->state) && volume_could_cut_off(source->state, vm)))
 		return true;
-	snprintf(ret_why, size, MSG_POWER_LOSS_VM, owner->name, fence->name,
-		 what_to_do(source->state));
+	advice = what_to_do(source->state, volume_could_cut_off(source->state, vm));
+	snprintf(ret_why, size, MSG_POWER_LOSS_VM, owner->name, fence->name, advice);
 	return false;
 }
 
 void power_loss_advise(const struct view_source *source, char *ret_why, size_t size)
 {
 	const struct state *state = source->state;
+	_cleanup_(freep) char *advice = NULL;
 
 	ret_why[0] = '\0';
 	for (size_t i = 0; state_cluster(state) && i < state_count(state, WIRE__TABLE__TABLE_NODE);
@@ -108,7 +89,8 @@ void power_loss_advise(const struct view_source *source, char *ret_why, size_t s
 		if (node->witness || proof_needs_no_device(state, node) ||
 		    !only_built_in(state, (uint32_t)node->id))
 			continue;
-		snprintf(ret_why, size, MSG_POWER_LOSS_CLUSTER, what_to_do(state));
+		advice = what_to_do(state, true);
+		snprintf(ret_why, size, MSG_POWER_LOSS_CLUSTER, advice);
 		return;
 	}
 }

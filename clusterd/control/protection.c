@@ -17,12 +17,14 @@
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/volume/volume.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "domain/volume_path.h"
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
 #include "messages/judge.h"
 #include "messages/stuck.h"
 #include "messages/vm.h"
+#include "messages/witness.h"
 
 /* The VM is not meant to fail over. */
 static const char *why_exempt(const Wire__Vm *vm)
@@ -188,9 +190,9 @@ static void say_budget(const struct fence_budget *budget, char *ret, size_t size
 	snprintf(ret, size, MSG_PROTECT_BUDGET, used);
 }
 
-/* Can the death of its node be proven, now and if it came now? */
+/* Can the death of its node be proven, now and if it came now? by_cut: the LUNs are a proof. */
 static bool death_is_provable(const struct view_source *source, const Wire__Node *owner,
-			      char *ret_why, size_t size)
+			      bool by_cut, char *ret_why, size_t size)
 {
 	struct fence_budget budget = fence_budget(source->state, source->standing.clock_ms);
 
@@ -202,13 +204,51 @@ static bool death_is_provable(const struct view_source *source, const Wire__Node
 			 derived_node_state(source, owner));
 	else if (disarm_left_ms(source->state, source->standing.clock_ms))
 		snprintf(ret_why, size, MSG_PROTECT_DISARMED);
-	else if (proof_needs_no_device(source->state, owner))
+	else if (by_cut || proof_needs_no_device(source->state, owner))
 		return true;
 	else if (!fence_budget_left(&budget))
 		say_budget(&budget, ret_why, size);
 	else
-		return has_device(source->state, (uint32_t)owner->id, ret_why, size);
+		return has_device(source->state, (uint32_t)owner->id, ret_why, size) &&
+		       others_have_key(source, owner, ret_why, size);
 	return false;
+}
+
+/* Would the others get a proof that the VM can write no more? */
+static bool vm_is_freed(const struct view_source *source, const Wire__Vm *vm,
+			const Wire__Node *owner, char *ret_why, size_t size)
+{
+	bool by_cut = proof_can_cut_off(source->state) && volume_could_cut_off(source->state, vm);
+	char why[JUDGE_WHY_SIZE];
+
+	if (death_is_provable(source, owner, by_cut, why, sizeof(why)))
+		return true;
+	if (witness_in_force(source->state) && message_is(why, MSG_PROTECT_NO_DEVICE))
+		snprintf(ret_why, size, MSG_WITNESS_NO_PROOF, why);
+	else
+		snprintf(ret_why, size, "%s", why);
+	return false;
+}
+
+/* Could each of these voters win the disk witness, if one is in force? */
+static bool witness_serves(const struct view_source *source, uint64_t nodes, char *ret_why,
+			   size_t size)
+{
+	const Wire__Cluster *cluster = state_cluster(source->state);
+	const Wire__Volume *volume = witness_in_force(source->state);
+
+	for (size_t i = 0; volume && !source->standing.alone && i < cluster->n_voters; i++) {
+		_cleanup_(buf_free) struct buf why = { 0 };
+		uint32_t node = cluster->voters[i];
+
+		if (!(nodes & vm_phase_bit(node)) ||
+		    witness_is_reached(source->state, volume, node, &why))
+			continue;
+		record_linef(ret_why, size, MSG_WITNESS_ONE_SIDED, node_name(source->state, node),
+			     volume->name, buf_str(&why));
+		return false;
+	}
+	return true;
 }
 
 static size_t voters_present(const struct view_source *source, uint64_t among)
@@ -255,7 +295,8 @@ static bool others_can_act(const struct view_source *source, const Wire__Node *o
 		snprintf(ret_why, size, MSG_PROTECT_HALF);
 		return false;
 	}
-	return true;
+	return !state_voter(source->state, (uint32_t)owner->id) ||
+	       witness_serves(source, others, ret_why, size);
 }
 
 static void name_nodes(const struct state *state, uint64_t nodes, struct buf *out)
@@ -312,6 +353,7 @@ void protect_voters(const struct view_source *source, char *ret_why, size_t size
 {
 	const struct state *state = source->state;
 	const Wire__Cluster *cluster = state_cluster(state);
+	const Wire__Volume *witness = witness_chosen(state);
 	char why[JUDGE_WHY_SIZE] = "";
 	size_t able = count_able(state), voters = cluster ? cluster->n_voters : 0;
 	bool unheard = cluster && cluster->forced && cluster->forced->unheard;
@@ -323,6 +365,10 @@ void protect_voters(const struct view_source *source, char *ret_why, size_t size
 	if (able < 2)
 		snprintf(ret_why, size, MSG_PROTECT_ONE_VOTER,
 			 node_name(state, cluster->voters[0]));
+	else if (witness_in_force(state))
+		witness_serves(source, UINT64_MAX, ret_why, size);
+	else if (witness)
+		snprintf(ret_why, size, MSG_WITNESS_WEAK, witness->name, witness->name);
 	else if (!is_unprovable(state, why, sizeof(why)))
 		return;
 	else if (voters == 1)
@@ -512,9 +558,8 @@ void protect_failover(const struct view_source *source, const Wire__Node *node,
 	ret->votes = derived_knows(source) &&
 		     voters_present(source, vm_phase_bit((uint32_t)node->id)) > 0;
 	ret->votes_needed = voters_needed(source);
-	if (others_can_act(source, node, ret->never, sizeof(ret->never)) &&
-	    death_is_provable(source, node, ret->waits, sizeof(ret->waits)))
-		others_have_key(source, node, ret->waits, sizeof(ret->waits));
+	if (others_can_act(source, node, ret->never, sizeof(ret->never)))
+		death_is_provable(source, node, false, ret->waits, sizeof(ret->waits));
 }
 
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
@@ -530,8 +575,7 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 		snprintf(ret_why, size, MSG_PROTECT_NETWORK_DISK, owner->name, owner->name);
 		return NOT_PROTECTED;
 	}
-	if (why || !death_is_provable(source, owner, ret_why, size) ||
-	    !others_have_key(source, owner, ret_why, size) ||
+	if (why || !vm_is_freed(source, vm, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
 	    !has_all_disks(source, vm, ret_why, size) ||
 	    affinity_has_rival_partner(source->state, vm, ret_why, size) ||

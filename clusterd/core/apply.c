@@ -101,6 +101,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_FEATURE_RAISE] = apply_feature_raise,
 	[WIRE__COMMAND__BODY_VOTERS_SET] = apply_voters_set,
 	[WIRE__COMMAND__BODY_WENT_ALONE] = apply_went_alone,
+	[WIRE__COMMAND__BODY_WITNESS_SET] = apply_witness_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SET] = apply_self_fence_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SILENT] = apply_self_fence_silent,
 	[WIRE__COMMAND__BODY_NODE_ADD] = apply_node_add,
@@ -600,6 +601,7 @@ void apply_command(struct state *state, const Wire__Command *command, uint64_t i
 		.update = update,
 		.command = command,
 		.index = index,
+		.epoch = epoch,
 		.code = WIRE__VERDICT__CODE__OK,
 	};
 	const Wire__Request *before = command ? answered_request(state, command->request) : NULL;

@@ -15,6 +15,7 @@
 #include "clusterd/core/reconcile_queue.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/write_behind.h"
+#include "clusterd/core/witness/contest.h"
 
 /* A client's command on its way: proposed again in each epoch until it is applied. */
 struct pending {
@@ -60,6 +61,7 @@ struct core {
 	struct digest_vote digests;
 	struct reconcile_queue queue;
 	struct two_node_fence two_node;
+	struct contest contest;
 	uint64_t next_ask;
 	uint64_t now_ms, wall_ms;
 	int32_t utc_offset_s;

@@ -227,7 +227,10 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 			exec_upkeep_news(core, vm_of(core, news->upkeep->domain), news->upkeep);
 		break;
 	case WIRE__AGENT_NEWS__BODY_VOLUME:
-		exec_volume_news(core, news->volume);
+		if (news->volume->race)
+			contest_news(core, news->volume);
+		else
+			exec_volume_news(core, news->volume);
 		break;
 	case WIRE__AGENT_NEWS__BODY_SILENT:
 		exec_stand_by(core, news->silent->nodes, update);

@@ -338,6 +338,9 @@ void exec_stale_image_free(void *value);
 /* clusterd/core/volume/exec_volume.c: how volumes are to be on this node, and how they are. */
 void exec_run_volumes(struct core *core, struct update *update);
 void exec_volume_news(struct core *core, const Wire__VolumeNews *news);
+/* Has the volume's agent race for the disk witness with that key. It needs no open epoch. */
+void exec_order_race(struct core *core, const Wire__Volume *volume, uint64_t key,
+		     const Wire__WitnessRace *race, struct update *update);
 /*
  * Has this node the VM's lease on each LUN on which that has a disk? Without them it must not be
  * started. Else what is missing: -EAGAIN: they are being taken, -EBUSY: another node has one.

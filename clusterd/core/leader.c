@@ -58,6 +58,7 @@ static void forget_proposals(struct leader *leader)
 
 	leader->placed_ms = leader->voters_ms = leader->leaving_ms = 0;
 	leader->halted_ms = leader->armed_ms = leader->ring_ms = leader->maintained_ms = 0;
+	leader->witness_ms = leader->witness_lost_ms = 0;
 	leader->reliefs_are_known = false;
 	for (size_t i = 0; i < sizeof(leader->nodes) / sizeof(leader->nodes[0]); i++)
 		leader->nodes[i].proposed_ms = leader->nodes[i].drained_ms = 0;
@@ -118,6 +119,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 		return;
 	leader_tests(core, update);
 	leader_voters(core, update);
+	leader_witness(core, update);
 	leader_leaving(core, update);
 	leader_ring(core, update);
 }

@@ -81,6 +81,7 @@ struct leader {
 	size_t no_room_n;		/* so many were to start then, and none had a place; or 0 */
 	uint64_t no_room_memory;	/* node_usage_memory_digest() at that time */
 	uint64_t voters_ms;		/* other voters were proposed last */
+	uint64_t witness_ms;		/* and a change of the disk witness */
 	uint64_t leaving_ms;		/* and the removal of a leaving node */
 	uint64_t balanced_ms;		/* it was looked whether nodes are too busy */
 	uint64_t reliefs_ms;		/* optional migrations were looked at last … */
@@ -90,6 +91,7 @@ struct leader {
 	uint64_t armed_ms;		/* that the cluster is armed again was proposed last */
 	uint64_t ring_ms;		/* and that corosync.conf is in force */
 	uint64_t maintained_ms;		/* and a step of maintenance */
+	uint64_t witness_lost_ms;	/* since when the disk witness is of no use; 0 = it is */
 };
 
 /*
@@ -194,6 +196,7 @@ void leader_ring(struct core *core, struct update *update);
 
 /* clusterd/core/cluster/leader_voters.c: other voters, when there should be. */
 void leader_voters(struct core *core, struct update *update);
+void leader_witness(struct core *core, struct update *update);
 /*
  * Removes nodes that are to be removed and do not vote. An administrator's command only says that a
  * node is leaving: a change of voters that names it may be on its way. One leader's commands stay

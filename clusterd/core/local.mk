@@ -327,6 +327,12 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/volume/leader_volume.c \
 	%D%/volume/lvm_disks.c \
 	%D%/volume/lvm_disks.h \
+	%D%/witness/apply_witness.c \
+	%D%/witness/contest.c \
+	%D%/witness/contest.h \
+	%D%/witness/disk_witness.c \
+	%D%/witness/disk_witness.h \
+	%D%/witness/leader_witness.c \
 	%D%/volume/resize.c \
 	%D%/volume/resize.h \
 	%D%/volume/stale_image.c \
@@ -501,3 +507,5 @@ unit_tests += tests/unit/clusterd/core/maintain/test_maintenance
 tests_unit_clusterd_core_maintain_test_maintenance_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/job/test_job
 tests_unit_clusterd_core_job_test_job_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/witness/test_contest
+tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(LDADD)

@@ -246,6 +246,13 @@ void machine_clear_away(struct core *core, struct update *update)
 		update_wake(update, core->now_ms);
 }
 
+static bool on_may_go_alone(void *above, bool by_power)
+{
+	struct witness_needs needs = contest_needs(above);
+
+	return needs.has_disk && (by_power || !needs.power);
+}
+
 const struct replica_ops machine_ops = {
 	.apply = on_apply,
 	.voters = on_voters,
@@ -260,4 +267,5 @@ const struct replica_ops machine_ops = {
 	.snap_chunk = on_snap_chunk,
 	.snap_end = on_snap_end,
 	.snap_drop = on_snap_drop,
+	.may_go_alone = on_may_go_alone,
 };

@@ -26,6 +26,7 @@
 #include "csv/iscsi_target.h"
 #include "csv/status.h"
 #include "csv/vm_lease.h"
+#include "csv/witness_race.h"
 
 /* A disk of a volume that has no files. */
 struct volume_disk {
@@ -76,6 +77,7 @@ struct volume_spec {
 	const struct volume_disk *disks;
 	size_t disks_n;
 	bool spares_disks;		/* disks to be removed stay: another node still uses one */
+	const struct witness_race *race; /* only for a race for the disk witness */
 };
 
 struct volume_driver {

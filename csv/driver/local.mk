@@ -16,6 +16,8 @@ noinst_LIBRARIES += %D%/libcsvdriver.a
 	%D%/block_register_slow.c \
 	%D%/block_reserve.c \
 	%D%/block_status.c \
+	%D%/block_witness.c \
+	%D%/block_witness.h \
 	%D%/device_users.c \
 	%D%/device_users.h \
 	%D%/dir.c \

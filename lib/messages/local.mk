@@ -51,6 +51,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/soak.h \
 	%D%/stuck.def \
 	%D%/stuck.h \
+	%D%/witness.def \
+	%D%/witness.h \
 	%D%/tuning.def \
 	%D%/tuning.h \
 	%D%/vm.def \

@@ -28,6 +28,7 @@
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "messages/way_on.h"
+#include "messages/witness.h"
 
 enum {
 	DEPTH_MAX = 32,		/* marks within marks; two for each message within another */

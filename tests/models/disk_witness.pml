@@ -49,7 +49,7 @@ bool link = true;
 bool power[2], up[2];
 byte epoch[2], length[2], promised[2];	/* on disk */
 bool holder[2];				/* on disk: its last promise was to be alone */
-bool has_claimed[2];			/* on disk: it has won the LUN for that promise */
+bool has_claimed[2];			/* for the assertions: it has won the LUN for that promise */
 bool seen_open[2];			/* in this boot of the machine */
 bool sees[2], verified[2], ordered[2];
 mtype = { CLOSED, READY, OPEN, PROMISED, ALONE, IDLE, LOOKED, MAY_REGISTER, TAKEN, CLAIMED, WON };
@@ -111,7 +111,7 @@ byte truth_epoch, truth_length;
 #ifdef BUG_ANY_HOLDER
 #define HAS_DISK(n) (!NEEDS(n, DISK) || race[n] == WON || holder[n])
 #else
-#define HAS_DISK(n) (!NEEDS(n, DISK) || race[n] == WON || has_claimed[n])
+#define HAS_DISK(n) (!NEEDS(n, DISK) || race[n] == WON || (holder[n] && !NEEDS(n, SWITCH)))
 #endif
 #define ENTITLED(n) (seen_open[n] || holder[n])
 
@@ -141,9 +141,7 @@ byte truth_epoch, truth_length;
 
 inline forget_proofs(n)
 {
-#ifndef BUG_OLD_WIN
-	race[n] = IDLE;
-#endif
+	race[n] = (race[n] == WON -> WON : IDLE);
 	verified[n] = false
 }
 
@@ -246,6 +244,9 @@ end:	do
 	   }
 	:: d_step { in_round[n] && !was_ready[n] && HAS_SOURCE(n) ->
 		promised[n] = round; holder[n] = false; has_claimed[n] = false;
+#ifndef BUG_OLD_WIN
+		race[n] = IDLE;
+#endif
 		was_ready[n] = true;
 		at[n] = READY;
 		tidy_round()

@@ -60,6 +60,8 @@ static const struct kind {
 	[FAULT_UPGRADE] = { "upgrade", 2, true, SEED, NOTHING, 0, 0 },
 	[FAULT_DISK] = { "disk", 4, true, LONG_MS, NUMBER, 0, 5 },
 	[FAULT_FLIP] = { "flip", 3, true, LONG_MS, SEED, 0, 0 },
+	[FAULT_ARRAY] = { "array", 6, true, LONG_MS, NUMBER, 0, 3 },
+	[FAULT_WITNESS] = { "witness", 20, false, NUMBER, NOTHING, 8, 0 },
 };
 
 _Static_assert(ARRAY_SIZE(kinds) == FAULT_KINDS, "every kind has its line");
@@ -71,7 +73,7 @@ void fault_mix_draw(struct fault_mix *ret_mix, struct rng *rng, bool of_stores)
 	bool versions = rng_below(rng, 4) == 0;
 
 	*ret_mix = (struct fault_mix){ .gap_ms = gaps[rng_below(rng, ARRAY_SIZE(gaps))] };
-	for (size_t kind = 0; kind < (of_stores ? FAULT_KINDS : FAULT_DISK); kind++) {
+	for (size_t kind = 0; kind < (of_stores ? FAULT_ARRAY : FAULT_DISK); kind++) {
 		uint32_t weight = kinds[kind].weight;
 
 		/* Some kinds never, some often: what hides behind the others comes out. */
@@ -84,6 +86,14 @@ void fault_mix_draw(struct fault_mix *ret_mix, struct rng *rng, bool of_stores)
 			weight = 0;
 		ret_mix->weight[kind] = weight;
 		ret_mix->sum += weight;
+	}
+}
+
+void fault_mix_add_lun(struct fault_mix *mix)
+{
+	for (size_t kind = FAULT_ARRAY; kind < FAULT_KINDS; kind++) {
+		mix->weight[kind] = kinds[kind].weight;
+		mix->sum += kinds[kind].weight;
 	}
 }
 

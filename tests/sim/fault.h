@@ -60,6 +60,9 @@ enum fault_kind {
 	/* Only drawn for a store of the daemon's own (storage_backend.h). */
 	FAULT_DISK, /* the next write to the disk, or read at a start, fails as b says */
 	FAULT_FLIP, /* power off, and on with a bit of the disk turned after a ms; b: which */
+	/* Only drawn for a world with a LUN. */
+	FAULT_ARRAY,    /* the LUN fails for a ms, as b says (LUN_AWAY, …) */
+	FAULT_WITNESS,  /* the LUN is to be the disk witness, unless a is 0 */
 	FAULT_KINDS
 };
 
@@ -80,6 +83,7 @@ struct fault_mix {
 };
 
 void fault_mix_draw(struct fault_mix *ret_mix, struct rng *rng, bool of_stores);
+void fault_mix_add_lun(struct fault_mix *mix);
 /* The next fault, at some time after that. */
 void fault_draw(const struct fault_mix *mix, struct rng *rng, uint32_t nodes, uint64_t after_ms,
 		struct fault *ret_fault);

@@ -62,6 +62,11 @@ void invariants_asked(struct invariants *invariants, struct machine *machine, co
 	    ask->request->body_case != WIRE__AGENT_REQUEST__BODY_WATCH)
 		world_fail(invariants->world, "n%u acts, and its state is not that of the others",
 			   machine->id);
+	if (ask->agent == AGENT_VOLUME && ask->request->volume->race) {
+		if (round->open && ask->request->volume->race->number)
+			world_fail(invariants->world, "n%u races in an open epoch", machine->id);
+		return;
+	}
 	if (ask->agent == AGENT_FENCE && !round->open) {
 		invariants_check_shot(invariants, machine, ask);
 		return;

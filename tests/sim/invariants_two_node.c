@@ -9,6 +9,7 @@
 
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/log/view_change.h"
+#include "clusterd/core/witness/disk_witness.h"
 
 static bool is_ready(const struct machine *machine)
 {
@@ -67,6 +68,14 @@ static void note(struct invariants *invariants, const struct machine *machine)
 	}
 }
 
+/* The loser of the disk witness may not know yet that the epoch of both is over. */
+static bool lags_behind_witness(const struct invariants *invariants, uint32_t node, uint64_t epoch)
+{
+	const struct view_change *round = &invariants->world->machines[node].core->replica->round;
+
+	return witness_in_force(invariants->state) && !two_node_in(round) && round->epoch < epoch;
+}
+
 void invariants_check_alone(struct invariants *invariants, const struct machine *machine)
 {
 	const struct replica *replica = machine->core->replica;
@@ -77,7 +86,7 @@ void invariants_check_alone(struct invariants *invariants, const struct machine 
 	invariants->boots[machine->id] = machine->boots;
 	invariants->boot_note[machine->id] = replica->config.machine_boot;
 	/* With a change of voters under way the new ones may know more, and are needed as well. */
-	if (two_node_entitled(replica) && !reconfigure_pending(replica, pending) &&
+	if (two_node_may_go_alone(replica) && !reconfigure_pending(replica, pending) &&
 	    !has_all(invariants, machine))
 		world_fail(invariants->world,
 			   "n%u may go on alone by what it has noted, and lacks "
@@ -99,13 +108,15 @@ void invariants_check_alone(struct invariants *invariants, const struct machine 
 			note(invariants, machine);
 			return;
 		}
-		if (invariants->world->machines[other].power &&
+		if (!witness_in_force(invariants->state) &&
+		    invariants->world->machines[other].power &&
 		    invariants->world->machines[other].boots == invariants->met[machine->id])
 			world_fail(invariants->world,
 				   "n%u goes on alone, and n%u was not off since it "
 				   "was together with it",
 				   machine->id, other);
-		if (is_ready(&invariants->world->machines[other]))
+		if (is_ready(&invariants->world->machines[other]) &&
+		    !lags_behind_witness(invariants, other, round->epoch))
 			world_fail(invariants->world,
 				   "n%u goes on alone, and n%u is in an open epoch", machine->id,
 				   other);

@@ -39,6 +39,8 @@ enum due_kind {
 	DUE_WATCHDOG,	/* it was not fed: the machine is reset */
 	DUE_LOAD,	/* the agent reports the load */
 	DUE_MEDDLE,	/* an administrator gets in the way of an optional migration */
+	DUE_LUN,	/* the volume agent looks at the LUN */
+	DUE_RACE,	/* the next look or step of a race for the disk witness */
 	DUE_KINDS
 };
 

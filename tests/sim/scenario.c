@@ -23,6 +23,7 @@ void scenario_run(const struct scenario *scenario, struct buf *story, struct fau
 								    : &storage_backend_model,
 				       .self = scenario->self,
 				       .ring = scenario->ring,
+				       .lun = scenario->lun,
 				       .balance = scenario->balance };
 	struct fault_mix mix;
 	struct fault_source faults = { 0 };
@@ -32,6 +33,8 @@ void scenario_run(const struct scenario *scenario, struct buf *story, struct fau
 		faults.list = &scenario->faults;
 	} else {
 		fault_mix_draw(&mix, &rng, scenario->of_stores);
+		if (scenario->lun)
+			fault_mix_add_lun(&mix);
 		faults = (struct fault_source){ .mix = &mix, .rng = &rng, .record = record };
 	}
 	world_run(world, scenario->events, &faults);
@@ -65,6 +68,8 @@ void scenario_write(const struct scenario *scenario, struct buf *out)
 		buf_printf(out, "self\n");
 	if (scenario->ring)
 		buf_printf(out, "ring\n");
+	if (scenario->lun)
+		buf_printf(out, "lun\n");
 	if (scenario->balance)
 		buf_printf(out, "balance\n");
 	for (size_t i = 0; i < scenario->faults.n; i++)
@@ -91,6 +96,10 @@ static int read_line(const char *line, struct scenario *scenario)
 	}
 	if (strcmp(line, "balance\n") == 0) {
 		scenario->balance = true;
+		return 0;
+	}
+	if (strcmp(line, "lun\n") == 0) {
+		scenario->lun = true;
 		return 0;
 	}
 	r = fault_read(line, &fault);

@@ -3,7 +3,7 @@
  * sim: whole clusters under faults, one seed after the other.
  *
  *	sim [--seeds N] [--first S] [--nodes K] [--events E] [--store S] [--twice] [--shrink RUNS]
- *	    [--self] [--ring] [--balance] [--json] [--story]
+ *	    [--self] [--ring] [--balance] [--lun] [--json] [--story]
  *	sim [--store S] [--twice] [--shrink RUNS] [--story] FILE...
  *
  * Without --nodes: clusters of 2, 3, 5, 7 and 16 nodes, so many seeds each. After so many events
@@ -42,6 +42,7 @@
 #define DIFFERS "the same seed gave two different runs"
 
 enum { SHOWN = 20 };			/* seeds that went wrong, of each size */
+enum { WITNESS_SEEDS = 20 };		/* in fewer, no node may ever be alone */
 enum { BALANCED_SEEDS = 4 };		/* fewer may leave the balancer no calm moment */
 
 enum store { STORE_MODEL, STORE_SQLITE, STORE_BOTH };
@@ -51,7 +52,7 @@ static const char *const stores[] = { "model", "sqlite", "both" };
 struct options {
 	enum store store;
 	uint64_t seeds, first, nodes, events, shrink;
-	bool json, story, twice, self, ring, balance;
+	bool json, story, twice, self, ring, balance, lun;
 };
 
 struct sum {
@@ -103,10 +104,10 @@ static void say_wrong(const struct options *options, const struct scenario *scen
 		return;
 	printf("seed %" PRIu64 ", %" PRIu32 " nodes: %s\n", scenario->seed, scenario->nodes, wrong);
 	printf("  sim --store %s --nodes %" PRIu32 " --first %" PRIu64
-	       " --seeds 1 --events %" PRIu64 "%s%s%s --story\n",
+	       " --seeds 1 --events %" PRIu64 "%s%s%s%s --story\n",
 	       stores[options->store], scenario->nodes, scenario->seed, scenario->events,
 	       scenario->self ? " --self" : "", scenario->ring ? " --ring" : "",
-	       scenario->balance ? " --balance" : "");
+	       scenario->balance ? " --balance" : "", scenario->lun ? " --lun" : "");
 	if (options->shrink)
 		show_why(options, scenario, wrong);
 	fflush(stdout);
@@ -146,6 +147,7 @@ static void run_seeds(const struct options *options, uint32_t nodes, struct sum 
 					     .next = NEXT,
 					     .self = options->self,
 					     .ring = options->ring,
+					     .lun = options->lun,
 					     .balance = options->balance };
 		struct outcome outcome;
 		struct buf story = { 0 };
@@ -173,19 +175,20 @@ static void report(const struct options *options, const struct sum *sum, uint32_
 		 ",\"fences\":%" PRIu64 ",\"starts\":%" PRIu64 ",\"moves\":%" PRIu64
 		 ",\"saves\":%" PRIu64 ",\"alone\":%" PRIu64 ",\"ends\":%" PRIu64
 		 ",\"tries\":%" PRIu64 ",\"lies\":%" PRIu64 ",\"turns\":%" PRIu64
-		 ",\"balanced\":%" PRIu64 ",\"yielded\":%" PRIu64
+		 ",\"wins\":%" PRIu64 ",\"balanced\":%" PRIu64 ",\"yielded\":%" PRIu64
 		 ",\"acknowledged\":%" PRIu64 ",\"elections\":%" PRIu64 ",\"bad\":%" PRIu64
 		 ",\"events_per_s\":%.0f}\n"
 	       : "sim: store=%s nodes=%" PRIu32 " seeds=%" PRIu64 " events=%" PRIu64
 		 " faults=%" PRIu64 " commits=%" PRIu64 " epochs=%" PRIu64 " views=%" PRIu64
 		 " crashes=%" PRIu64 " fences=%" PRIu64 " starts=%" PRIu64 " moves=%" PRIu64
 		 " saves=%" PRIu64 " alone=%" PRIu64 " ends=%" PRIu64
-		 " tries=%" PRIu64 " lies=%" PRIu64 " turns=%" PRIu64 " balanced=%" PRIu64
+		 " tries=%" PRIu64 " lies=%" PRIu64 " turns=%" PRIu64
+		 " wins=%" PRIu64 " balanced=%" PRIu64
 		 " yielded=%" PRIu64 " acknowledged=%" PRIu64
 		 " elections=%" PRIu64 " bad=%" PRIu64 " events/s=%.0f\n",
 	       stores[options->store], nodes, options->seeds, c->events, c->faults, c->commits,
 	       c->epochs, c->views, c->crashes, c->fences, c->starts, c->moves, c->saves, c->alone,
-	       c->ends, c->tries, c->lies, c->turns, c->balanced, c->yielded, c->acks,
+	       c->ends, c->tries, c->lies, c->turns, c->wins, c->balanced, c->yielded, c->acks,
 	       c->elections, sum->bad,
 	       sum->seconds > 0 ? (double)c->events / sum->seconds : 0);
 }
@@ -228,6 +231,10 @@ static uint64_t run_all(const struct options *options, uint32_t nodes)
 		printf("%" PRIu32 " nodes: the balancer has migrated no VM amid faults\n", nodes);
 		sum.bad++;
 	}
+	if (options->lun && nodes == 2 && options->seeds >= WITNESS_SEEDS && !sum.counts.wins) {
+		printf("%" PRIu32 " nodes: no node has won the disk witness\n", nodes);
+		sum.bad++;
+	}
 	report(options, &sum, nodes);
 	return sum.bad;
 }
@@ -235,7 +242,7 @@ static uint64_t run_all(const struct options *options, uint32_t nodes)
 static int usage(void)
 {
 	fputs("usage: sim [--seeds N] [--first S] [--nodes K] [--events E] "
-	      "[--store model|sqlite|both] [--self] [--ring] [--balance] [--twice] "
+	      "[--store model|sqlite|both] [--self] [--ring] [--balance] [--lun] [--twice] "
 	      "[--shrink RUNS] [--json] [--story] [FILE...]\n", stderr);
 	return 2;
 }
@@ -263,6 +270,7 @@ static int parse(int argc, char **argv, struct options *options)
 		{ "self", no_argument, NULL, 'l' },
 		{ "ring", no_argument, NULL, 'r' },
 		{ "balance", no_argument, NULL, 'b' },
+		{ "lun", no_argument, NULL, 'u' },
 		{ "twice", no_argument, NULL, '2' },
 		{ "shrink", required_argument, NULL, 'k' },
 		{ 0 },
@@ -290,6 +298,8 @@ static int parse(int argc, char **argv, struct options *options)
 			options->self = true;
 		else if (c == 'r')
 			options->ring = true;
+		else if (c == 'u')
+			options->lun = true;
 		else if (c == 'b')
 			options->balance = true;
 		else if (c == '2')

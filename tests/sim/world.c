@@ -122,6 +122,8 @@ static void ask_agents(struct machine *machine, struct update *update)
 			bmc_call(machine->world->bmc, machine->id, &update->asks[i]);
 		else if (update->asks[i].agent == AGENT_RING)
 			ring_ask(machine, &update->asks[i]);
+		else if (update->asks[i].agent == AGENT_VOLUME)
+			lun_ask(machine, update->asks[i].request->volume);
 		else if (update->asks[i].agent == AGENT_PROBE)
 			probe_ask(machine, &update->asks[i]);
 		else
@@ -472,6 +474,12 @@ static void happen(struct world *world, const struct due *due)
 		break;
 	case DUE_RING:
 		ring_due(machine, due->life, due->number);
+		break;
+	case DUE_LUN:
+		lun_look_due(machine, due->life, due->number);
+		break;
+	case DUE_RACE:
+		lun_race_due(machine, due->life, due->number);
 		break;
 	case DUE_PROBE:
 		probe_due(machine, due->life, due->number);

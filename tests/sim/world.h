@@ -45,6 +45,7 @@ struct world_config {
 	const struct version *next;	/* nodes may have this one; NULL: there is but one */
 	bool self;			/* nodes that are cut off end their guests (fence.self) */
 	bool ring;			/* the cluster keeps corosync.conf of its nodes */
+	bool lun;			/* there is a LUN, which two nodes make their witness */
 	bool balance;			/* nodes report load, and the balancer is automatic */
 	struct buf *story;		/* what happens is written there; NULL: it is not */
 };
@@ -57,6 +58,7 @@ struct world_counts {
 	uint64_t alone;			/* epochs that one of two voters opened without the other */
 	uint64_t ends;			/* guests that a node has ended, for it was cut off */
 	uint64_t tries;			/* nodes that were switched off to see that this works */
+	uint64_t wins;			/* of the disk witness */
 	uint64_t balanced;		/* optional migrations that began before the healing */
 	uint64_t yielded;		/* optional migrations that gave way */
 };

@@ -94,6 +94,11 @@ static void power(struct machine *machine, uint64_t for_ms)
 	machine_power_on(machine, for_ms + 1);
 }
 
+static void do_witness(struct world *world, struct machine *machine, uint64_t a, uint64_t b)
+{
+	admin_set_witness(world, a != 0);
+}
+
 static void do_power(struct world *world, struct machine *machine, uint64_t a, uint64_t b)
 {
 	if (b == 1)
@@ -370,6 +375,8 @@ static do_fn *const doers[] = {
 	[FAULT_UPGRADE] = do_upgrade,
 	[FAULT_DISK] = do_disk,
 	[FAULT_FLIP] = do_flip,
+	[FAULT_ARRAY] = lun_fault,
+	[FAULT_WITNESS] = do_witness,
 };
 
 _Static_assert(ARRAY_SIZE(doers) == FAULT_KINDS, "every kind is done");

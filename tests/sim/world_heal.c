@@ -33,6 +33,7 @@ static void mend(struct world *world)
 			machine->frozen_us = machine->suspended_us = world->now_us;
 			world_thaw(machine);
 		}
+		machine->lun.away_us = 0;
 		machine->ringless_us = 0;
 		bmc_set(world->bmc, id, BMC_WORKS, 0);
 		bmc_miswire(world->bmc, id, id, 0);

@@ -16,6 +16,7 @@
  *	net.c				connectivity, and when Corosync finds out
  *	host*.c				libvirt, QEMU and the vm agent of a node (host_private.h)
  *	bmc.c				power devices
+ *	lun.c				a LUN, and the volume agents
  *	selffence_model.c		leases, and watchdogs
  *	ring.c				corosync.conf, and the nodes that each copy lists
  *	admin*.c			administrators (admin_private.h)
@@ -23,6 +24,7 @@
  */
 
 #include "clusterd/core/core.h"
+#include "csv/witness_race.h"
 #include "fence/lease.h"
 #include "tests/sim/model/bmc.h"
 #include "tests/sim/model/disk.h"
@@ -43,6 +45,19 @@ struct input {
 	bool ring_only;
 	uint64_t number;		/* PERSISTED: which batch; AGENT_REPLY: which ask */
 	ProtobufCMessage *body;		/* AGENT_NEWS, AGENT_REPLY, CLIENT; owned */
+};
+
+/* A node's part of the LUN, and its volume agent. */
+struct lun_port {
+	uint64_t key, key_life;		/* registered by the login of that power_life; 0: none */
+	uint64_t mark, claim, beat_us;	/* on the LUN: its last key that was cut off, … */
+	uint64_t away_us;		/* the node has no path until then */
+	Wire__VolumeOrder *order;
+	Wire__VolumeNews *told;
+	uint64_t turn, followed;
+	struct witness_race race;
+	uint64_t race_number, race_key;
+	bool has_looked;		/* the step of the race comes next */
 };
 
 struct machine {
@@ -102,6 +117,7 @@ struct machine {
 	struct host *host;
 	bool agent;
 	uint64_t agent_life;
+	struct lun_port lun;
 
 	Wire__RingOrder *ring_file, *ring_runs;	/* NULL: as its administrators have it */
 	Wire__RingOrder *ring_asked;
@@ -141,6 +157,7 @@ struct world {
 	uint32_t lose;			/* per mille of messages */
 	uint64_t lose_until_us;
 	struct bmc *bmc;
+	bool lun_is_reserved;
 	struct rng beats_rng;		/* apart: without leases all else is the same */
 	struct idmap beats;		/* that come late, by number */
 	uint64_t beats_sent;
@@ -290,6 +307,15 @@ void ring_due(struct machine *machine, uint64_t life, uint64_t ask);
 bool ring_is_in_force(struct world *world);
 void ring_free(struct machine *machine);
 
+/* ---------------------------------------------------------------- lun.c */
+
+enum { LUN_LOST_BY_NODE, LUN_AWAY, LUN_FORGETS };
+void lun_fault(struct world *world, struct machine *machine, uint64_t for_ms, uint64_t how);
+void lun_ask(struct machine *machine, const Wire__VolumeOrder *order);
+void lun_look_due(struct machine *machine, uint64_t life, uint64_t turn);
+void lun_race_due(struct machine *machine, uint64_t life, uint64_t number);
+void lun_free(struct machine *machine);
+
 /* ---------------------------------------------------------------- probe.c */
 
 void probe_ask(struct machine *machine, const struct ask *ask);
@@ -319,6 +345,8 @@ void admin_loan_due(struct world *world, uint64_t number);
 void admin_upgrade(struct world *world, uint32_t node, uint64_t draw);
 /* Asks for something that conflicts with the optional migration of the VM with that id. */
 void admin_meddle_due(struct world *world, uint64_t id);
+/* Makes the LUN the disk witness, or ends that. */
+void admin_set_witness(struct world *world, bool is_wanted);
 /* Asks for that setting until it is done. */
 void admin_insist(struct world *world, const char *name, const char *value);
 /* A daemon is gone, and with it what it was to answer. */

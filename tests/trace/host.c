@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "csv/faults.h"
 #include "csv/reservation_key.h"
+#include "csv/witness_race.h"
 #include "tests/trace/backups.h"
 #include "tests/trace/copies.h"
 #include "tests/trace/images.h"
@@ -51,6 +52,8 @@ struct host {
 	void *world;
 	unsigned node;
 	bool agent;
+	uint64_t claim;		/* to the disk witness */
+	bool no_uplink;
 	Wire__VolumeOrder *order; /* of the volume on a LUN, the last one */
 	uint64_t key;		  /* with which the LUN knows this node; 0: it refuses its writes */
 	uint64_t spent;		  /* that was taken away last */
@@ -447,6 +450,8 @@ static void send_facts(struct host *host, const Wire__Watch *watch)
 	facts.bridges = bridges;
 	facts.bridge_mtus = &host->bridge_mtu;
 	facts.n_bridges = facts.n_bridge_mtus = host->bridge_mtu != 0;
+	facts.unlinked_bridges = bridges;
+	facts.n_unlinked_bridges = host->no_uplink;
 	facts.lacks = lacks;
 	facts.n_lacks = is_asked_for(watch, host->lacks);
 	news.body_case = WIRE__AGENT_NEWS__BODY_FACTS;
@@ -546,6 +551,12 @@ static void end_moves(struct host *host)
 			end(to, there, WIRE__VM_REPORT__CAUSE__INCOMING_LOST);
 		answer(host, waiting, exists(domain) ? CODE(FAILED) : CODE(OK), "libvirtd ended");
 	}
+}
+
+void host_lose_uplink(struct host *host)
+{
+	host->no_uplink = true;
+	host_set_bridge(host, host->bridge_mtu);
 }
 
 void host_set_bridge(struct host *host, uint32_t mtu)
@@ -1340,8 +1351,49 @@ void host_rival(struct host *host, unsigned node)
 	host->rival = node;
 }
 
+static enum witness_result run_race(struct host *host, const Wire__VolumeOrder *order)
+{
+	struct witness_race race = { (enum witness_mode)order->race->mode, order->race->rival,
+				     order->race->claim, order->race->since };
+	struct host *rival = host->peers[race.rival];
+
+	while (!host->no_volume && race.step != WITNESS_END) {
+		witness_race_next(&race, &(struct witness_sight){ rival->claim,
+								  host->spent == order->key,
+								  host->key, host->key, true });
+		if (race.step == WITNESS_REGISTER)
+			host->key = order->key;
+		else if (race.step == WITNESS_TAKE)
+			rival->key = 0;
+		else if (race.step == WITNESS_CLAIM)
+			host->claim = race.claim;
+	}
+	return race.result;
+}
+
+static void do_race(struct host *host, const Wire__VolumeOrder *order)
+{
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+	Wire__VolumeNews volume = WIRE__VOLUME_NEWS__INIT;
+	Wire__WitnessRace race = *order->race;
+
+	if (!race.number)
+		return;
+	race.result = (Wire__WitnessRace__Result)run_race(host, order);
+	volume.race = &race;
+	volume.reason = (char *)"no path";
+	news.body_case = WIRE__AGENT_NEWS__BODY_VOLUME;
+	news.volume = &volume;
+	world_news(host->world, host->node, &news);
+}
+
 static void do_volume(struct host *host, struct waiting *waiting)
 {
+	if (waiting->request->volume->race) {
+		do_race(host, waiting->request->volume);
+		answer(host, waiting, CODE(OK), "");
+		return;
+	}
 	wire_free(host->order);
 	host->order = wire_dup(&waiting->request->volume->base);
 	if (host->order->evict)

@@ -46,6 +46,7 @@ enum { HOST_LUN_MIB = 100000 };
 /* It looks for that name (clusterd/core/vm/host_resources.h) in vain; NULL: it has all. */
 void host_lack(struct host *host, const char *name);
 void host_set_bridge(struct host *host, uint32_t mtu);
+void host_lose_uplink(struct host *host);
 void host_lack_libvirt(struct host *host, bool yes);	/* its next agent tells it */
 /* It ends, and first the moves that it has begun, but answers nobody any more; or is back. */
 void host_close_libvirt(struct host *host, bool yes);

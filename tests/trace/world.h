@@ -91,6 +91,10 @@ void world_lack_libvirt(struct world *world, unsigned node, bool yes);
 void world_close_libvirt(struct world *world, unsigned node, bool yes);
 /* The node gets a bridge br0 with that MTU. */
 void world_set_bridge(struct world *world, unsigned node, uint32_t mtu);
+/* That bridge has no uplink from now on. */
+void world_lose_uplink(struct world *world, unsigned node);
+/* Adds a VM without disks, with a NIC on that bridge. */
+const char *world_add_vm_on_bridge(struct world *world, const char *name);
 /* It answers nobody and does nothing; or it does again. */
 void world_hang_libvirt(struct world *world, unsigned node, bool yes);
 /* It does not have what VMs name so; NULL: it has all. Told with its next Watch. */

@@ -97,6 +97,19 @@ const char *world_add_vm(struct world *world, const char *name, unsigned memory_
 	return add_vm(world, name, &essence);
 }
 
+const char *world_add_vm_on_bridge(struct world *world, const char *name)
+{
+	Wire__Essence essence = WIRE__ESSENCE__INIT;
+	Wire__Nic nic = WIRE__NIC__INIT, *nics = &nic;
+
+	nic.kind = (char *)"bridge";
+	nic.source = (char *)"br0";
+	essence.memory_mib = 512;
+	essence.nics = &nics;
+	essence.n_nics = 1;
+	return add_vm(world, name, &essence);
+}
+
 const char *world_add_vm_with(struct world *world, const char *name, const char *image,
 			      const char *device)
 {

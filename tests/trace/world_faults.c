@@ -125,6 +125,11 @@ void world_lack_libvirt(struct world *world, unsigned node, bool yes)
 	host_lack_libvirt(world->machines[node].host, yes);
 }
 
+void world_lose_uplink(struct world *world, unsigned node)
+{
+	host_lose_uplink(world->machines[node].host);
+}
+
 void world_set_bridge(struct world *world, unsigned node, uint32_t mtu)
 {
 	host_set_bridge(world->machines[node].host, mtu);

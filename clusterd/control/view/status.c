@@ -22,6 +22,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/uplink.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "messages/vm.h"
 #include "wire/json.h"
 
@@ -249,6 +250,7 @@ static const struct view_field quorum_fields[] = {
 	{ "present", NUMBER, "how many voters are present" },
 	{ "needed", NUMBER, "how many are needed" },
 	{ "voters", NUMBERS, "the ids of all voters" },
+	{ "disk_witness", TEXT, "the volume that is in force as the disk witness; else `\"\"`" },
 	{ "weak", TEXT,
 	  "a warning, with cause and remedy, if neither of two nodes could continue alone, or only "
 	  "one node votes" },
@@ -260,6 +262,7 @@ static json_t *status_quorum(const struct view *view)
 {
 	const struct core_standing *standing = &view->source->standing;
 	const Wire__Cluster *cluster = state_cluster(view->source->state);
+	const Wire__Volume *witness = witness_in_force(view->source->state);
 	json_t *json = json_object(), *voters = json_array();
 	uint64_t members = standing->members & ~standing->left_out;
 	size_t present = 0, n = cluster ? cluster->n_voters : 0;
@@ -275,6 +278,7 @@ static json_t *status_quorum(const struct view *view)
 	view_set_number(json, "present", present);
 	view_set_number(json, "needed", needed);
 	json_object_set_new(json, "voters", voters);
+	view_set_text(json, "disk_witness", witness ? witness->name : "");
 	view_set_text(json, "weak", weak);
 	return json;
 }

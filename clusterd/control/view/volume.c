@@ -6,10 +6,12 @@
 
 #include "clusterd/control/usage_counters.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/resize.h"
 #include "clusterd/core/volume/volume.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "csv/faults.h"
 #include "messages/volume.h"
 #include "wire/json.h"
@@ -249,6 +251,23 @@ static json_t *view_volume_free(const struct view *view)
 	return view_number(room->free_mib - room->free_mib % (room->size_mib / 100 + 1));
 }
 
+static json_t *view_volume_witness(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	const Wire__Volume *volume = view->record, *chosen = witness_chosen(state);
+	const Wire__Volume *in_force = witness_in_force(state);
+	const Wire__Volume *candidate = witness_candidate(state);
+
+	if (in_force && in_force->id == volume->id)
+		return view_text(chosen == in_force ? "in-force" : "ending");
+	if (chosen && chosen->id == volume->id)
+		return view_text(state_cluster(state)->n_voters > 2 ? "unneeded" : "suspended");
+	if (candidate && candidate->id == volume->id &&
+	    feature_level(state) >= FEATURE_DISK_WITNESS)
+		return view_text("recommended");
+	return view_text("");
+}
+
 static const struct view_field volume_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "name", TEXT, "its name" },
@@ -268,6 +287,10 @@ static const struct view_field volume_fields[] = {
 	{ "unlisted", BOOLEAN,
 	  "`disks` does not yet list the disks that an existing volume came with" },
 	{ "for_backups", BOOLEAN, "it is a backup store, and holds no VMs" },
+	{ "witness", TEXT,
+	  "its role as the disk witness: `in-force`, `suspended`, `ending`, `unneeded` with three "
+	  "voters, `recommended` if two nodes have none; else `\"\"`",
+	  view_volume_witness },
 	{ "disk_format", TEXT, "the default for its new and imported disks: `qcow2` or `raw`",
 	  view_volume_disk_format },
 	{ "declared_shared", BOOLEAN, "an administrator has declared the directory to be shared" },

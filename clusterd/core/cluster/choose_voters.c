@@ -4,24 +4,21 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "messages/cluster.h"
+#include "messages/witness.h"
 
 enum { NODE_MAX = 64, FIVE_FROM = 5 };
 
 /* ---------------------------------------------------------------- what is there */
 
-/* Is the node wanted as a voter? */
-static bool is_eligible(const Wire__Node *node)
-{
-	return !node->leaving[0] && !node->no_vote && !node->replaced;
-}
-
 static bool is_wanted_voter(const struct state *state, uint32_t id)
 {
 	const Wire__Node *node = state_node(state, id);
 
-	return node && is_eligible(node);
+	return node && node_may_vote(node);
 }
 
 /* Can each of the nodes that may vote be switched off? A present voter only needs a device. */
@@ -32,7 +29,7 @@ static bool all_have_devices(const struct state *state)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (is_eligible(node) &&
+		if (node_may_vote(node) &&
 		    !(both_vote && state_voter(state, (uint32_t)node->id)
 			      ? node_device(state, node->id)
 			      : node_proving_device(state, (uint32_t)node->id)))
@@ -41,18 +38,28 @@ static bool all_have_devices(const struct state *state)
 	return true;
 }
 
+/* A witness that is lost for a while takes no vote away, but it must work to give one. */
+static bool has_witness(const struct state *state)
+{
+	const Wire__Volume *volume = witness_chosen(state);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	return volume &&
+	       (state_cluster(state)->n_voters == 2 || witness_is_fit(state, volume, &why));
+}
+
 size_t choose_voters_wanted(const struct state *state)
 {
 	uint64_t wanted = state_setting_number(state, SET_CLUSTER_VOTERS);
 	size_t nodes = 0;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++)
-		nodes += is_eligible(state_at(state, WIRE__TABLE__TABLE_NODE, i));
+		nodes += node_may_vote(state_at(state, WIRE__TABLE__TABLE_NODE, i));
 	if (!wanted)
 		wanted = nodes >= FIVE_FROM ? 5 : 3;
 	if (nodes >= 3)
 		return nodes >= wanted ? (size_t)wanted : 3;
-	return nodes == 2 && all_have_devices(state) ? 2 : 1;
+	return nodes == 2 && (all_have_devices(state) || has_witness(state)) ? 2 : 1;
 }
 
 /* Is the node's log that of the others, and its disk the one that it reported with? */
@@ -67,7 +74,7 @@ static bool is_present(const struct state *state, const struct voter_candidates 
 /* Could it vote? */
 static bool can_vote(const struct state *state, const struct voter_candidates *view, uint32_t id)
 {
-	return is_present(state, view, id) && is_eligible(state_node(state, id));
+	return is_present(state, view, id) && node_may_vote(state_node(state, id));
 }
 
 /* How many of the nodes are in the domain of this one, itself included. One without is alone. */
@@ -105,7 +112,7 @@ static unsigned worth_less(const struct state *state, const struct voter_candida
 {
 	const Wire__Node *node = state_node(state, id);
 
-	return (unsigned)((!node || !is_eligible(node)) << 10 |
+	return (unsigned)((!node || !node_may_vote(node)) << 10 |
 			  ((view->dead & vm_phase_bit(id)) != 0) << 9 |
 			  !can_vote(state, view, id) << 8) +
 	       (unsigned)count_in_domain(state, voters, id);
@@ -172,7 +179,7 @@ static uint32_t to_replace(const struct state *state, const struct voter_candida
 	const Wire__Node *node = state_node(state, id);
 
 	*ret_new = choose_new(state, view, voters, voters & ~vm_phase_bit(id));
-	return !node || !is_eligible(node) || (view->dead & vm_phase_bit(id)) ? id : 0;
+	return !node || !node_may_vote(node) || (view->dead & vm_phase_bit(id)) ? id : 0;
 }
 
 static bool voters_replace_one(const struct state *state, const struct voter_candidates *view,
@@ -213,7 +220,8 @@ static bool voters_grow(const struct state *state, const struct voter_candidates
 		return false;
 	*nodes = more;
 	if (wanted == 2)
-		snprintf(ret_why, size, MSG_VOTERS_TWO);
+		snprintf(ret_why, size, "%s",
+			 has_witness(state) ? MSG_WITNESS_TWO_VOTE : MSG_VOTERS_TWO);
 	else
 		snprintf(ret_why, size, MSG_VOTERS_MORE, wanted);
 	return true;

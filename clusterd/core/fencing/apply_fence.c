@@ -655,6 +655,10 @@ void apply_went_alone(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_FENCE_NODE_STALE, name);
 		return;
 	}
+	if (went->witness) {
+		apply_witness_won(apply, node);
+		return;
+	}
 	op = apply_fence_op(apply, WIRE__OPERATION__KIND__FENCE, went->node, apply->command->node,
 			    went->device, went->status_only, MSG_FENCE_LEFT_RING);
 	apply->op = op->id;

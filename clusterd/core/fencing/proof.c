@@ -6,6 +6,7 @@
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/volume/volume.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
 
@@ -45,14 +46,18 @@ static bool next_lease(const struct state *state, const Wire__Node *node,
 	return source->next++ == 0 && self_fence_is_armed(node);
 }
 
-/* Only a majority of three or more can have a node cut off. */
-static bool next_volume(const struct state *state, const Wire__Node *node,
-			struct proof_source *source)
+bool proof_can_cut_off(const struct state *state)
 {
 	const Wire__Cluster *cluster = state_cluster(state);
 
+	return cluster && (cluster->n_voters >= 3 || witness_in_force(state));
+}
+
+static bool next_volume(const struct state *state, const Wire__Node *node,
+			struct proof_source *source)
+{
 	(void)node;
-	while (cluster && cluster->n_voters >= 3 &&
+	while (proof_can_cut_off(state) &&
 	       source->next < state_count(state, WIRE__TABLE__TABLE_VOLUME)) {
 		const Wire__Volume *volume =
 			state_at(state, WIRE__TABLE__TABLE_VOLUME, source->next++);

@@ -8,7 +8,7 @@
  * and whether it could be had for a node.
  *
  * One of two voters that is left can commit nothing: only a device or an administrator can prove to
- * it that the other is off (two_node_fence.h).
+ * it that the other is off (two_node_fence.h), unless it wins the disk witness.
  */
 
 #include <stdbool.h>
@@ -48,6 +48,9 @@ struct proof_source {
 };
 /* Goes on to the next one, from { 0 }; false: there are no more. */
 bool proof_next(const struct state *state, const Wire__Node *node, struct proof_source *source);
+
+/* Whether the others could commit a cut without a power-off: three vote, or a disk witness. */
+bool proof_can_cut_off(const struct state *state);
 
 /* Would the others learn of the death of all VMs there also without a fence device? */
 bool proof_needs_no_device(const struct state *state, const Wire__Node *node);

@@ -11,7 +11,9 @@
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/leader_private.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/uplink.h"
 #include "messages/fence.h"
+#include "messages/witness.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -270,15 +272,23 @@ static uint64_t first_shot_ms(const struct core *core)
 	return from_ms + (second ? delay_s * 1000 : 0);
 }
 
+/* The time until which a node that was not seen since this daemon began may still be booting. */
+static uint64_t booting_until_ms(const struct core *core)
+{
+	const struct two_node_fence *two_node = &core->two_node;
+
+	if (two_node->seen & vm_phase_bit(two_node->other))
+		return 0;
+	return two_node->begun_ms + state_setting_number(core->state, SET_NODE_JOIN_GRACE_S) * 1000;
+}
+
 /* The time until which the other's device is only asked; 0: its power may be cut. */
 static uint64_t spared_until_ms(const struct core *core)
 {
 	const struct two_node_fence *two_node = &core->two_node;
 	const Wire__Node *node = state_node(core->state, two_node->other);
-	uint64_t grace_s = state_setting_number(core->state, SET_NODE_JOIN_GRACE_S), until_ms = 0;
+	uint64_t until_ms = booting_until_ms(core);
 
-	if (!(two_node->seen & vm_phase_bit(two_node->other)))
-		until_ms = two_node->begun_ms + grace_s * 1000;
 	if (node->state == WIRE__NODE__STATE__LEFT &&
 	    two_node->since_ms + node->freeze_ms > until_ms)
 		until_ms = two_node->since_ms + node->freeze_ms;
@@ -380,7 +390,7 @@ bool two_node_fence_vouch(struct core *core, uint32_t other, const char *who, st
 	if (two_node->other != other || (two_node->proof.node && !two_node->proof.doubted) ||
 	    core->standing.open || !core->standing.entitled || is_member(core, other) ||
 	    core_in_ring(core, other) || two_node->is_beating || core->digests.disputed ||
-	    core->leave_ms)
+	    core->leave_ms || !contest_needs(core).has_disk || !contest_needs(core).power)
 		return false;
 	drop_call(two_node, update);
 	forget_proof(two_node);
@@ -397,6 +407,56 @@ bool two_node_fence_vouch(struct core *core, uint32_t other, const char *who, st
 	wire_set(&two_node->proof.reply->text, text);
 	keep_proof(core, update);
 	return true;
+}
+
+/* ------------------------------------------------------------------ the disk witness */
+
+/* Whether a VM that runs anywhere would have no uplink here, by the agent's newest facts. */
+static bool lacks_uplink(const struct core *core)
+{
+	Wire__Node self = *state_node(core->state, core->node);
+
+	self.facts = core->executor->facts;
+	for (size_t i = 0; self.facts && i < state_count(core->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (!vm->unmanaged && vm->n_maybe && uplink_lost(vm, &self))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Unlike two power-offs, two races at once do no harm. So a node gives way only to one that is seen
+ * to live, and loses no time after a pulled cord.
+ */
+static struct contest_start plan_contest(const struct core *core)
+{
+	const struct two_node_fence *two_node = &core->two_node;
+	const uint64_t times[] = { two_node->since_ms, two_node->armed_ms, two_node->ring_ms,
+				   isolated_until_ms(core), booting_until_ms(core) };
+	struct contest_start start = { two_node->other, two_node->since_ms };
+
+	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
+		if (times[i] > start.begin_ms)
+			start.begin_ms = times[i];
+	if (two_node->is_beating)
+		start.delay_ms = state_setting_number(core->state, SET_FENCE_DELAY_S) * 1000 *
+				 (2U * lacks_uplink(core) + is_second(core, two_node->other));
+	return start;
+}
+
+static void run_contest(struct core *core, const struct witness_needs *needs, bool may_act,
+			struct update *update)
+{
+	struct contest_start start = { .rival = core->standing.emptied };
+
+	if (may_act && !needs->has_disk)
+		start = plan_contest(core);
+	if (start.rival && !needs->has_disk && (core->standing.entitled || !needs->power))
+		contest_run(core, needs->volume, &start, update);
+	else
+		contest_rest(core, update);
 }
 
 /* ------------------------------------------------------------------ why */
@@ -472,7 +532,23 @@ static void say_entitled(const struct core *core, const char *other, struct buf 
 		say_pause(core, other, buf_str(&word), text);
 }
 
-static void say_state(const struct core *core, const char *other, struct buf *text)
+static void say_contest(const struct core *core, uint64_t id, const char *other, struct buf *text)
+{
+	const Wire__Volume *volume = state_get(core->state, WIRE__TABLE__TABLE_VOLUME, id);
+
+	if (contest_say_failure(core, id, core->two_node.other, text))
+		return;
+	if (core_disarmed_ms(core))
+		buf_printf(text, MSG_WITNESS_DISARMED, volume->name);
+	else if (core->now_ms < booting_until_ms(core))
+		buf_printf(text, MSG_WITNESS_BOOTING, other,
+			   state_setting_number(core->state, SET_NODE_JOIN_GRACE_S), volume->name);
+	else
+		buf_printf(text, MSG_WITNESS_WAITS, volume->name);
+}
+
+static void say_state(const struct core *core, const struct witness_needs *needs, const char *other,
+		      struct buf *text)
 {
 	_cleanup_(buf_free) struct buf start = { 0 };
 
@@ -480,25 +556,31 @@ static void say_state(const struct core *core, const char *other, struct buf *te
 	buf_printf(&start, MSG_TWO_NODES_START, other);
 	if (core_in_ring(core, core->two_node.other))
 		buf_append_str(text, MSG_TWO_NODES_ONLY_DAEMON);
-	else if (!core->standing.entitled)
+	else if (!core->standing.entitled && needs->power)
 		buf_printf(text, MSG_TWO_NODES_NOT_ENTITLED, other, other, buf_str(&start));
 	else if (core->digests.disputed)
 		buf_printf(text, MSG_TWO_NODES_DISPUTED, buf_str(&start));
+	else if (!needs->has_disk || !needs->power)
+		say_contest(core, needs->volume, other, text);
 	else
 		say_entitled(core, other, text);
 }
 
-static void say_why(struct core *core)
+static void say_why(struct core *core, const struct witness_needs *needs)
 {
 	struct two_node_fence *two_node = &core->two_node;
 	_cleanup_(buf_free) struct buf text = { 0 }, state = { 0 };
 	const char *other = node_name(core->state, two_node->other);
 
 	two_node->why[0] = '\0';
+	if (core->standing.emptied && !needs->has_disk &&
+	    contest_say_failure(core, needs->volume, core->standing.emptied, &state))
+		snprintf(two_node->why, sizeof(two_node->why), MSG_WITNESS_NEW_STORE,
+			 node_name(core->state, core->standing.emptied), buf_str(&state));
 	if (!core->standing.awaited || core->standing.awaited != two_node->other ||
 	    (two_node->proof.node && !peer_proof_is_in_doubt(two_node)))
 		return;
-	say_state(core, other, &state);
+	say_state(core, needs, other, &state);
 	buf_printf(&text, MSG_TWO_NODES_NO_QUORUM, node_name(core->state, core->node), other, other,
 		   buf_str(&state));
 	snprintf(two_node->why, sizeof(two_node->why), "%s", buf_str(&text));
@@ -565,12 +647,12 @@ static void note_armed(struct core *core)
 		two_node->armed_ms = core->now_ms + left_ms;
 }
 
-/* May the other's power be asked about, and cut, on this node's own account? */
-static bool may_ask(const struct core *core, struct update *update)
+/* May this node act against the other on its own account? */
+static bool may_act_alone(const struct core *core, struct update *update)
 {
 	const struct two_node_fence *two_node = &core->two_node;
 
-	return two_node->other && !core->standing.open && core->standing.entitled &&
+	return two_node->other && !core->standing.open &&
 	       !is_member(core, two_node->other) && !core_in_ring(core, two_node->other) &&
 	       state_node(core->state, core->node) && state_node(core->state, two_node->other) &&
 	       !core->digests.disputed && !core->leave_ms && update->leave == LEAVE_NO &&
@@ -580,6 +662,9 @@ static bool may_ask(const struct core *core, struct update *update)
 void two_node_fence_run(struct core *core, struct update *update)
 {
 	struct two_node_fence *two_node = &core->two_node;
+	struct witness_needs needs = { .power = true, .has_disk = true };
+	uint32_t off;
+	bool may_act;
 
 	if (!two_node->begun_ms)
 		two_node->begun_ms = core->now_ms;
@@ -589,7 +674,11 @@ void two_node_fence_run(struct core *core, struct update *update)
 	note_signs(core);
 	doubt_proof(core);
 	note_armed(core);
-	if (!may_ask(core, update)) {
+	if (two_node->other || core->standing.emptied)
+		needs = contest_needs(core);
+	may_act = may_act_alone(core, update);
+	run_contest(core, &needs, may_act, update);
+	if (!may_act || !core->standing.entitled || !needs.power || !needs.has_disk) {
 		drop_call(two_node, update);
 	} else {
 		if (two_node->answered) {
@@ -600,8 +689,11 @@ void two_node_fence_run(struct core *core, struct update *update)
 		    core->standing.awaited == two_node->other)
 			begin_call(core, update);
 	}
-	replica_other_is_off(core->replica,
-			     peer_proof_is_in_doubt(two_node) ? 0 : two_node->proof.node, update);
+	off = peer_proof_is_in_doubt(two_node) ? 0 : two_node->proof.node;
+	/* The winner of the disk witness goes on whether the other is off or not. */
+	if (!needs.power && needs.has_disk)
+		off = two_node->other;
+	replica_other_is_off(core->replica, off, update);
 	propose_went_alone(core, update);
-	say_why(core);
+	say_why(core, &needs);
 }

@@ -9,6 +9,8 @@
  * has asked for, and the budget of fencing does not stop it; it is on record as soon as the epoch
  * is open.
  *
+ * While a disk witness is in force, the node must win that instead (witness/contest.h).
+ *
  * Nothing is asked of a device unless
  *
  *	this node is entitled to go on alone, and

@@ -392,6 +392,7 @@ void replica_standing(const struct replica *replica, struct replica_standing *re
 		.protocol = open ? round->able.protocol : 0,
 		.refused = replica->refused,
 		.awaited = two_node_awaited(replica),
+		.emptied = two_node_emptied(replica),
 		.entitled = two_node_entitled(replica),
 		.alone = open && two_node_in(round),
 	};

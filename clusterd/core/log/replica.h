@@ -75,6 +75,11 @@ struct replica_ops {
 			struct update *update);
 	/* Forgets both, whichever there is: the round is over. */
 	void (*snap_drop)(void *above);
+	/*
+	 * Whether one of two voters may go on alone where a disk witness has a say
+	 * (clusterd/core/witness/contest.h). by_power: the rule below allows it. May be NULL.
+	 */
+	bool (*may_go_alone)(void *above, bool by_power);
 };
 
 struct replica_config {
@@ -150,6 +155,9 @@ int replica_propose(struct replica *replica, const struct buf *command, uint64_t
  */
 void replica_other_is_off(struct replica *replica, uint32_t other, struct update *update);
 
+/* Whether this node is the holder, by the rule above. */
+bool replica_is_holder(const struct replica *replica);
+
 struct replica_standing {
 	bool open, ready;		/* epoch open; this node READY in it */
 	uint64_t epoch, last_index, committed, applied;
@@ -163,6 +171,7 @@ struct replica_standing {
 	uint64_t refused;		/* frames that were not as they must be, ever */
 	/* The other of two voters, if its absence alone keeps the epoch closed; 0: no. */
 	uint32_t awaited;
+	uint32_t emptied;		/* the same, if it is here, but with another disk */
 	bool entitled;			/* to go on without it, once it is seen off */
 	bool alone;			/* the epoch is open without the other, or its disk */
 	const char *why_not;		/* not open or not ready: a sentence; until the next step */

@@ -53,6 +53,24 @@ bool two_node_entitled(const struct replica *replica)
 	       (is_together(replica, &voters) || is_holder(replica, &voters));
 }
 
+bool replica_is_holder(const struct replica *replica)
+{
+	struct voters voters;
+
+	return other_voter(replica, &voters) && is_holder(replica, &voters);
+}
+
+bool two_node_may_go_alone(const struct replica *replica)
+{
+	const struct replica_config *config = &replica->config;
+	bool by_power = two_node_entitled(replica);
+	struct voters voters;
+
+	if (!config->ops->may_go_alone || replica->against || !other_voter(replica, &voters))
+		return by_power;
+	return config->ops->may_go_alone(config->above, by_power);
+}
+
 bool two_node_in(const struct view_change *round)
 {
 	const struct voter_sets *electorate = &round->electorate;
@@ -112,11 +130,11 @@ void two_node_forget(struct replica *replica, struct update *update)
 		put_together(replica, 0, 0, update);
 }
 
-uint32_t two_node_awaited(const struct replica *replica)
+/* The other voter, if only the lack of its vote keeps the epoch closed; else 0. */
+static uint32_t lacking_voter(const struct replica *replica)
 {
 	const struct view_change *round = &replica->round;
 	struct voter_sets electorate;
-	uint32_t other;
 
 	if (round->phase != PHASE_WAIT)
 		return 0;
@@ -128,19 +146,32 @@ uint32_t two_node_awaited(const struct replica *replica)
 	for (size_t i = 1; i < electorate.n; i++)
 		if (nodes_count(electorate.counted[i]) < electorate.needed[i])
 			return 0;
-	other = voters_other(&electorate.voters[0], replica->config.node);
-	return other && !(round->heard & node_bit(other)) ? other : 0;
+	return voters_other(&electorate.voters[0], replica->config.node);
+}
+
+uint32_t two_node_awaited(const struct replica *replica)
+{
+	uint32_t other = lacking_voter(replica);
+
+	return other && !(replica->round.heard & node_bit(other)) ? other : 0;
+}
+
+uint32_t two_node_emptied(const struct replica *replica)
+{
+	uint32_t other = lacking_voter(replica);
+
+	return other && (replica->round.able.nodes & node_bit(other)) ? other : 0;
 }
 
 void two_node_start_again(struct replica *replica, struct update *update)
 {
-	const struct view_change *round = &replica->round;
+	const struct hello *said = &replica->round.hello[replica->config.node - 1];
+	bool has_news = replica->other_off && replica->other_off == two_node_awaited(replica) &&
+			said->other_off != replica->other_off;
 
-	if (!replica->other_off || replica->other_off != two_node_awaited(replica) ||
-	    !two_node_entitled(replica) || round->starting ||
-	    round->hello[replica->config.node - 1].other_off == replica->other_off)
-		return;
-	view_change_start(replica, update);
+	has_news |= !said->entitled && two_node_emptied(replica);
+	if (has_news && !replica->round.starting && two_node_may_go_alone(replica))
+		view_change_start(replica, update);
 }
 
 void replica_other_is_off(struct replica *replica, uint32_t other, struct update *update)

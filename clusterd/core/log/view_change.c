@@ -318,7 +318,7 @@ static void say_hello(struct replica *replica, struct update *update)
 	body.applied = replica_applied(replica);
 	body.disk_id = config->disk_id;
 	body.against = replica->against;
-	body.entitled = two_node_entitled(replica);
+	body.entitled = two_node_may_go_alone(replica);
 	body.other_off = body.entitled ? replica->other_off : 0;
 	config->ops->voters(config->above, &voters);
 	body.voters_index = voters.index;

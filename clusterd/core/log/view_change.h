@@ -256,6 +256,10 @@ bool view_change_decide(struct view_change *round);
 
 /* May this voter go on alone, once the other one is off (replica.h)? */
 bool two_node_entitled(const struct replica *replica);
+/* The same with a disk witness, which may ask for more, or for less. */
+bool two_node_may_go_alone(const struct replica *replica);
+/* The other voter, if only its new disk keeps the epoch closed; else 0. */
+uint32_t two_node_emptied(const struct replica *replica);
 /* Decided by CLOSE: the epoch is of one of two voters, whose other one is off. */
 bool two_node_in(const struct view_change *round);
 /* The epoch is promised: it is on record if this node opens it alone. */

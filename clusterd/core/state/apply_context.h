@@ -23,7 +23,7 @@ struct apply {
 	struct state *state;
 	struct update *update;
 	const Wire__Command *command;
-	uint64_t index;
+	uint64_t index, epoch;		/* of the entry */
 	uint64_t clock_ms;		/* cluster_clock.h */
 	Wire__Verdict__Code code;
 	char text[4096];		/* a message (messages/message.h) */
@@ -47,7 +47,7 @@ apply_fn apply_key_set, apply_channel_set, apply_channel_report, apply_notice;
 apply_fn apply_maintain_ask, apply_maintain_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
-	apply_fence_result, apply_went_alone;
+	apply_fence_result, apply_went_alone, apply_witness_set;
 apply_fn apply_self_fence_set, apply_self_fence_silent;
 apply_fn apply_volume_add, apply_volume_remove, apply_volume_set, apply_volume_step;
 apply_fn apply_volume_report, apply_setting_set, apply_note;
@@ -527,5 +527,13 @@ void apply_portals_hear(struct apply *apply, Wire__Volume *volume,
 			const Wire__VolumeReport *report);
 /* The portals change once all nodes that are up have passed. */
 void apply_portals_settle(struct apply *apply, Wire__Volume *volume);
+
+/* Whether the volume may become the disk witness; refuses if not. */
+bool apply_witness_may_be(struct apply *apply, const Wire__Volume *volume);
+void apply_witness_choose(struct apply *apply, uint64_t volume, bool is_wanted);
+/* Whether the disk witness lets the volume go offline; refuses if not. */
+bool apply_witness_can_spare(struct apply *apply, const Wire__Volume *volume);
+/* Records a WentAlone that names the disk witness. */
+void apply_witness_won(struct apply *apply, const Wire__Node *loser);
 
 #endif

@@ -99,6 +99,7 @@ enum feature {
 	FEATURE_DROP_FIRST = 3,		/* a migration without a result ends at its destination */
 	FEATURE_STUCK_STOP = 3,		/* a forced stop ends a migration that is stuck */
 	FEATURE_QUICK_PAUSE = 3,	/* a quick migration tells how long its guest was paused */
+	FEATURE_DISK_WITNESS = 3,	/* a LUN lets one of two voters go on alone */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -143,6 +143,9 @@ static const struct feature_field fields[] = {
 	{ &wire__node_facts__descriptor, 250, FEATURE_DEVICE_SETTINGS },
 	{ &wire__dom_change__descriptor, 250, FEATURE_DEVICE_SETTINGS },
 	{ &wire__dom_change__descriptor, 251, FEATURE_DEVICE_SETTINGS },
+	{ &wire__cluster__descriptor, 530, FEATURE_DISK_WITNESS },
+	{ &wire__command__descriptor, 530, FEATURE_DISK_WITNESS },
+	{ &wire__went_alone__descriptor, 530, FEATURE_DISK_WITNESS },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

@@ -310,6 +310,11 @@ bool node_may_be_fenced(const Wire__Node *node, bool status_only)
 				node->state == WIRE__NODE__STATE__OFF));
 }
 
+bool node_may_vote(const Wire__Node *node)
+{
+	return !node->leaving[0] && !node->no_vote && !node->replaced;
+}
+
 bool half_is_lost(const struct state *state, uint64_t ring)
 {
 	size_t nodes = state_count(state, WIRE__TABLE__TABLE_NODE), lost = 0;

@@ -110,6 +110,8 @@ const Wire__Fence *node_device(const struct state *state, uint64_t node);
  * test has a cause of its own.
  */
 bool half_is_lost(const struct state *state, uint64_t ring);
+/* Whether the node is wanted as a voter. */
+bool node_may_vote(const Wire__Node *node);
 
 /*
  * May a VM be there that would be started elsewhere? One that the cluster leaves alone would not:

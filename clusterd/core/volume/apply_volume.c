@@ -247,7 +247,7 @@ void apply_volume_remove(struct apply *apply)
 	const Wire__Vm *user;
 	uint32_t holder;
 
-	if (!volume)
+	if (!volume || !apply_witness_can_spare(apply, volume))
 		return;
 	user = volume_user(apply->state, volume, true);
 	if (user) {
@@ -290,6 +290,8 @@ static bool set_want(struct apply *apply, Wire__Volume *volume, const char *valu
 		apply_refuse_word(apply, "want", value, words, 3);
 		return false;
 	}
+	if (want != WIRE__VOLUME__WANT__WANT_ONLINE && !apply_witness_can_spare(apply, volume))
+		return false;
 	if (want != WIRE__VOLUME__WANT__WANT_ONLINE && user) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VOLUME_NEEDED_BY_VM, user->name);
 		return false;
@@ -391,6 +393,34 @@ static bool set_secret(struct apply *apply, Wire__Volume *volume, const Protobuf
 	return chap_ok(apply, iscsi);
 }
 
+/* The choice is in the cluster's record, which changes once all settings have been accepted. */
+static bool check_witness(struct apply *apply, Wire__Volume *volume, const char *value)
+{
+	static const char *const words[] = { "yes", "no" };
+
+	if (strcmp(value, "yes") == 0 || strcmp(value, "no") == 0)
+		return true;
+	apply_refuse_word(apply, "witness", value, words, ARRAY_SIZE(words));
+	return false;
+}
+
+static const char *last_change(const Wire__VolumeSet *set, const char *key)
+{
+	for (size_t i = set->n_changes; i-- > 0;)
+		if (strcmp(set->changes[i]->key, key) == 0)
+			return set->changes[i]->value;
+	return NULL;
+}
+
+/* Whether all changes also apply to a directory that the cluster does not mount. */
+static bool suits_directory(struct apply *apply, const Wire__VolumeSet *set)
+{
+	for (size_t i = 0; i < set->n_changes; i++)
+		if (strcmp(set->changes[i]->key, "witness") != 0)
+			return false;
+	return set->n_changes && apply_has(apply, FEATURE_DISK_WITNESS);
+}
+
 static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
 				  const Wire__Param *change)
 {
@@ -410,6 +440,7 @@ static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
 		{ "drop", apply_disks_drop },
 		{ "extend", apply_disks_extend, FEATURE_LVM_GROWTH },
 		{ "portals", apply_portals_want, FEATURE_PORTALS },
+		{ "witness", check_witness, FEATURE_DISK_WITNESS },
 	};
 	const char *names[ARRAY_SIZE(keys)];
 	size_t n = 0;
@@ -441,11 +472,13 @@ void apply_volume_set(struct apply *apply)
 {
 	const Wire__VolumeSet *set = apply->command->volume_set;
 	const Wire__Volume *record = find_named(apply, set->name);
+	const char *witness = last_change(set, "witness");
+	bool is_witness = witness && strcmp(witness, "yes") == 0;
 	Wire__Volume *volume;
 
 	if (!record)
 		return;
-	if (!volume_is_mounted(record)) {
+	if (!volume_is_mounted(record) && !suits_directory(apply, set)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VOLUME_NOT_MOUNTED_BY_US,
 			     record->name);
 		return;
@@ -454,8 +487,11 @@ void apply_volume_set(struct apply *apply)
 	for (size_t i = 0; i < set->n_changes; i++)
 		if (!change_volume_setting(apply, volume, set->changes[i]))
 			return;
-	if (!set_secret(apply, volume, &set->secret))
+	if (!set_secret(apply, volume, &set->secret) ||
+	    (is_witness && !apply_witness_may_be(apply, volume)))
 		return;
+	if (witness)
+		apply_witness_choose(apply, volume->id, is_witness);
 	apply->id = volume->id;
 	if (set->secret.len)
 		apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "storage",

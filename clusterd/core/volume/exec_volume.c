@@ -334,6 +334,20 @@ static void ask_order(struct core *core, const Wire__VolumeOrder *order, struct 
 	record_bytes(&ask->request->volume->volume->iscsi->secret, NULL);
 }
 
+void exec_order_race(struct core *core, const Wire__Volume *volume, uint64_t key,
+		     const Wire__WitnessRace *race, struct update *update)
+{
+	Wire__VolumeOrder order = WIRE__VOLUME_ORDER__INIT;
+
+	/* The record itself is used, because the sealed secret must outlive this step. */
+	order.volume = (Wire__Volume *)volume;
+	order.cluster = state_cluster(core->state)->uuid;
+	order.node = core->node;
+	order.key = key;
+	order.race = (Wire__WitnessRace *)race;
+	ask_order(core, &order, update);
+}
+
 /*
  * The storage has forgotten this node, or another node has cut it off. The agent cannot tell, and
  * does not register again by itself; but here is an open epoch that has this key on record.

@@ -395,7 +395,7 @@ const char *volume_may_write(const struct state *state, const struct core_standi
 	return why || asked ? why : MSG_VOLUME_LOCKS_NONE;
 }
 
-/* Do writes of that node to that file or device reach nothing? */
+/* Do writes of that node to that file or device reach nothing? Node 0: could a cut do that? */
 static bool is_cut_off(const struct state *state, const char *path, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
@@ -405,7 +405,8 @@ static bool is_cut_off(const struct state *state, const char *path, uint32_t nod
 
 		if (volume_holds(volume->target, path))
 			return kind && kind->cuts && !volume_is_of_before(state, volume) &&
-			       member && member->right == WIRE__VOLUME_MEMBER__RIGHT__CUT;
+			       (!node ||
+				(member && member->right == WIRE__VOLUME_MEMBER__RIGHT__CUT));
 	}
 	return false;
 }
@@ -443,6 +444,11 @@ bool volume_cuts_off(const struct state *state, const Wire__Vm *vm, uint32_t nod
 	/* The definition with which it was started may differ from the present one. */
 	return disks_cut_off(state, is, node, &any) &&
 	       disks_cut_off(state, vm_in_force(vm), node, &any) && any;
+}
+
+bool volume_could_cut_off(const struct state *state, const Wire__Vm *vm)
+{
+	return volume_cuts_off(state, vm, 0);
 }
 
 /* The node is there, was the owner in this life, and has not said yet that it has stopped. */

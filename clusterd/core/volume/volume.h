@@ -108,6 +108,8 @@ const char *volume_may_write(const struct state *state, const struct core_standi
  * that guest can live: before the node gets a new right it has let go, or booted.
  */
 bool volume_cuts_off(const struct state *state, const Wire__Vm *vm, uint32_t node);
+/* Whether that would be so once a node is cut off from all LUNs. */
+bool volume_could_cut_off(const struct state *state, const Wire__Vm *vm);
 
 /*
  * May that node make an empty volume of the LUN, if it was said so? It owns it, and no other one

@@ -725,9 +725,33 @@ void admin_ask(struct world *world, uint32_t node, uint64_t draw)
 
 /* ---------------------------------------------------------------- before and after */
 
+static Wire__Command *add_lun(void)
+{
+	Wire__VolumeAdd *add = wire_new(&wire__volume_add__descriptor);
+
+	add->volume = wire_new(&wire__volume__descriptor);
+	wire_set(&add->volume->name, "lun");
+	wire_set(&add->volume->driver, "lvm");
+	wire_set(&add->volume->target, "/clusterstorage/lun");
+	wire_set(&add->volume->wwid, "naa.60014051234567890abcdef012345678");
+	return COMMAND(VOLUME_ADD, add);
+}
+
+void admin_set_witness(struct world *world, bool is_wanted)
+{
+	Wire__VolumeSet *set = wire_new(&wire__volume_set__descriptor);
+
+	wire_set(&set->name, "lun");
+	set->changes = one_param("witness", is_wanted ? "yes" : "no");
+	set->n_changes = 1;
+	admin_command(world, 0, COMMAND(VOLUME_SET, set), false);
+}
+
 void admin_furnish(struct world *world)
 {
 	admin_command(world, 0, add_volume(), true);
+	if (world->config.lun)
+		admin_command(world, 0, add_lun(), true);
 	for (uint32_t node = 1; node <= world->founders; node++)
 		admin_command(world, 0, admin_add_fence(node), true);
 	if (world->config.self)

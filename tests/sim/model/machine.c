@@ -43,6 +43,7 @@ static void empty_inbox(struct machine *machine)
 
 void machine_free(struct machine *machine)
 {
+	lun_free(machine);
 	machine->runs->build->core_free(machine->core);
 	empty_inbox(machine);
 	free(machine->inbox);

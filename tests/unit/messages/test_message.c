@@ -28,6 +28,7 @@
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "messages/way_on.h"
+#include "messages/witness.h"
 #include "tests/unit/unit.h"
 
 /* Rows like the product's, sorted for binary search. */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "csv/driver/block_witness.h"
 #include "csv/driver/lun_path.h"
 #include "csv/driver/lun_private.h"
 #include "csv/faults.h"
@@ -563,7 +564,7 @@ static void test_forgets(void)
 
 	begin();
 	make();
-	scene.unit->persists = false;
+	scene.unit->no_persist = true;
 	spec = spec_of(1);
 	*scene.why = '\0';
 	CU_ASSERT_EQUAL(block_look(&spec, is_whole, stands_on, &status, scene.why), 0);
@@ -654,6 +655,121 @@ static void test_comes_up(void)
 	end();
 }
 
+/* ---------------------------------------------------------------- the disk witness */
+
+/* The node races with the records of that epoch. */
+static enum witness_result race_of(uint32_t node, enum witness_mode mode, uint64_t epoch)
+{
+	struct witness_race race = { mode, 3 - node, epoch, epoch };
+	struct volume_spec spec = spec_of(node);
+
+	return block_witness_race(&spec, &race, scene.why) < 0 ? WITNESS_FAILED : race.result;
+}
+
+static bool can_write(uint32_t node)
+{
+	struct volume_spec spec = spec_of(node);
+
+	return block_prove(&spec, scene.why) == 0;
+}
+
+static void forget_keys(void)
+{
+	scene.unit->no_persist = true;
+	fake_lun_restart(scene.unit);
+}
+
+static void test_witness_has_one_winner(void)
+{
+	begin();
+	make();
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_LOOK, 5), WITNESS_FREE);
+	CU_ASSERT_EQUAL(race_of(2, WITNESS_MODE_TAKE, 5), WITNESS_WON);
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_FORCE, 5), WITNESS_BEATEN);
+	CU_ASSERT(can_write(2) && !can_write(1));
+	forget_keys();
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_TAKE, 5), WITNESS_BEATEN);
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_TAKE, 6), WITNESS_WON);
+	CU_ASSERT(can_write(1) && !can_write(2));
+	CU_ASSERT_EQUAL(race_of(2, WITNESS_MODE_TAKE, 7), WITNESS_KEYLESS);
+	CU_ASSERT_EQUAL(race_of(2, WITNESS_MODE_CLAIM, 7), WITNESS_WON);
+	CU_ASSERT(can_write(1));
+	end();
+}
+
+static void test_witness_damage_counts(void)
+{
+	uint8_t *claims;
+
+	begin();
+	make();
+	claims = scene.unit->data + lun_area_claim_offset(2);
+	memset(claims, 1, AREA_BLOCK);
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_LOOK, 5), WITNESS_FREE);
+	memset(claims, 1, (size_t)AREA_CLAIM_COPIES * AREA_BLOCK);
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_LOOK, 5), WITNESS_BEATEN);
+	CU_ASSERT_EQUAL(race_of(2, WITNESS_MODE_TAKE, 5), WITNESS_WON);
+	memset(claims, 0, (size_t)(AREA_CLAIM_COPIES - 1) * AREA_BLOCK);
+	CU_ASSERT_EQUAL(race_of(1, WITNESS_MODE_LOOK, 5), WITNESS_BEATEN);
+	end();
+}
+
+static void test_witness_refuses_cut_node(void)
+{
+	struct volume_spec spec;
+
+	begin();
+	make();
+	spec = spec_of(1);
+	CU_ASSERT_EQUAL(block_cut(&spec, reservation_key_make(CLUSTER, 2, 1), scene.why), 0);
+	CU_ASSERT_EQUAL(race_of(2, WITNESS_MODE_FORCE, 5), WITNESS_CUT_OFF);
+	CU_ASSERT(can_write(1) && !can_write(2));
+	end();
+}
+
+struct rival_race {
+	int after;
+	bool forgets;
+	enum witness_result result;
+};
+
+static void race_in_between(void *context, uint32_t nexus)
+{
+	struct rival_race *other = context;
+
+	(void)nexus;
+	if (getpid() != scene.self || other->after-- != 0)
+		return;
+	if (other->forgets)
+		forget_keys();
+	other->result = race_of(2, WITNESS_MODE_TAKE, 5);
+	scene.node = 1;
+}
+
+/* n2 runs its whole race before each single command of n1's. */
+static void test_witness_interleaved(void)
+{
+	struct rival_race other = { -1 };
+
+	for (int turn = 0; other.after < 0; turn++) {
+		bool has_won;
+
+		begin();
+		make();
+		other = (struct rival_race){ turn / 2, turn % 2 };
+		scene.unit->before = race_in_between;
+		scene.unit->context = &other;
+		has_won = race_of(1, WITNESS_MODE_TAKE, 5) == WITNESS_WON;
+		scene.unit->before = NULL;
+		CU_ASSERT_FALSE(has_won && other.result == WITNESS_WON);
+		if (!other.forgets) {
+			CU_ASSERT(has_won || other.result == WITNESS_WON);
+			CU_ASSERT(can_write(1) == has_won && can_write(2) != has_won);
+		}
+		end();
+	}
+}
+
 UNIT_MAIN("csv/driver/block", { "made", test_made }, { "renamed", test_renamed },
 	  { "younger than backup", test_younger_than_backup },
 	  { "opened", test_opened }, { "tried out", test_tried_out }, { "watched", test_watched },
@@ -662,4 +778,8 @@ UNIT_MAIN("csv/driver/block", { "made", test_made }, { "renamed", test_renamed }
 	  { "swallows", test_swallows }, { "busy", test_busy }, { "slow", test_slow },
 	  { "key_resent", test_key_resent }, { "forgets", test_forgets },
 	  { "comes up", test_comes_up }, { "in reserve", test_in_reserve },
-	  { "many paths", test_many_paths })
+	  { "many paths", test_many_paths },
+	  { "witness-has-one-winner", test_witness_has_one_winner },
+	  { "witness-damage-counts", test_witness_damage_counts },
+	  { "witness-refuses-cut-node", test_witness_refuses_cut_node },
+	  { "witness-interleaved", test_witness_interleaved })
