@@ -99,6 +99,10 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/guest_waits.c \
 	%D%/vm/guest_waits.h \
 	%D%/vm/handover_watch.c \
+	%D%/vm/hardware/readings.c \
+	%D%/vm/hardware/readings.h \
+	%D%/vm/hardware/watch.c \
+	%D%/vm/hardware/watch.h \
 	%D%/vm/host_memory.c \
 	%D%/vm/host_memory.h \
 	%D%/vm/file_check.c \
@@ -185,6 +189,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/usage_delta.h \
 	%D%/vm/vm.c \
 	%D%/vm/vm.h \
+	%D%/vm/write_probe.c \
+	%D%/vm/write_probe.h \
 	%D%/vm/way_on.c \
 	%D%/vm/way_on.h \
 	%D%/volume/agent.c \
@@ -271,11 +277,11 @@ pkglibexec_PROGRAMS += %D%/clusterd-qemu-hook
 # The vm agent of a node that has another processor, for the lab; see its head.
 noinst_PROGRAMS += tests/agents/clusterd-agent-vm-planted
 tests_agents_clusterd_agent_vm_planted_SOURCES = %D%/vm/main.c tests/agents/planted_cpu.c \
-	tests/agents/planted_events.c
+	tests/agents/planted_events.c tests/agents/planted_hardware.c
 tests_agents_clusterd_agent_vm_planted_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=virConnectGetDomainCapabilities,--wrap=usage_of_node \
 	-Wl,--wrap=usage_of_guest,--wrap=migration_progress_pass \
-	-Wl,--wrap=virConnectDomainEventRegisterAny
+	-Wl,--wrap=virConnectDomainEventRegisterAny,--wrap=hardware_watch_start
 tests_agents_clusterd_agent_vm_planted_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 # And a watchdog for a node that has none.
@@ -313,6 +319,7 @@ unit_tests += \
 	tests/unit/agents/common/test_addresses \
 	tests/unit/agents/vm/test_file_check \
 	tests/unit/agents/vm/test_host_resources \
+	tests/unit/agents/vm/test_hardware \
 	tests/unit/agents/vm/test_host_memory \
 	tests/unit/agents/vm/test_save_watch \
 	tests/unit/agents/vm/test_snapshot_overlay \

@@ -144,6 +144,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/site/replica_switch.c \
 	%D%/cmd/site/replica_test.c \
 	%D%/cmd/status.c \
+	%D%/cmd/survives.c \
 	%D%/cmd/token.c \
 	%D%/cmd/validate.c \
 	%D%/cmd/validate_guests.c \
@@ -261,6 +262,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/show.h \
 	%D%/report/show_guest.c \
 	%D%/report/show_load.c \
+	%D%/report/show_outage.c \
+	%D%/report/show_outage.h \
 	%D%/report/snapshot_steps.c \
 	%D%/report/snapshot_steps.h \
 	%D%/report/start_failure.c \

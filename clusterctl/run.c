@@ -147,10 +147,10 @@ static int flush_stdout(int exit)
 	return exit == EXIT_OK ? EXIT_FAILED : exit;
 }
 
-static bool begins_with_status(int argc, char **argv)
+static bool is_monitoring_check(int argc, char **argv)
 {
 	for (int i = 1; i < argc; i++)
-		if (strcmp(argv[i], "status") == 0)
+		if (strcmp(argv[i], "status") == 0 || strcmp(argv[i], "survives") == 0)
 			return true;
 	return false;
 }
@@ -200,7 +200,7 @@ static bool parse_command_line(int argc, char **argv, bool json, struct cli_call
 static int run_words(int argc, char **argv)
 {
 	/* Exit 2 of status means that the cluster is broken, which a mistyped option is not. */
-	int usage = begins_with_status(argc, argv) ? (int)STATUS_UNKNOWN : (int)EXIT_USAGE;
+	int usage = is_monitoring_check(argc, argv) ? (int)STATUS_UNKNOWN : (int)EXIT_USAGE;
 	bool json = asks_json(argc, argv);
 	struct cli_call call;
 

@@ -29,6 +29,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/history.h \
 	%D%/control/history_private.h \
 	%D%/control/history_query.c \
+	%D%/control/node_faults.c \
+	%D%/control/node_faults.h \
 	%D%/control/overview.c \
 	%D%/control/overview.h \
 	%D%/control/read_balance.c \
@@ -114,6 +116,14 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/disk_users.h \
 	%D%/control/drain_progress.c \
 	%D%/control/drain_progress.h \
+	%D%/control/read_survives.c \
+	%D%/control/survives/outage_view.c \
+	%D%/control/survives/outage_view.h \
+	%D%/control/survives/remedy.c \
+	%D%/control/survives/rows.c \
+	%D%/control/survives/rows.h \
+	%D%/control/survives/verdict.c \
+	%D%/control/survives/verdict.h \
 	%D%/control/stuck.c \
 	%D%/control/stuck.h \
 	%D%/control/live_migration.c \
@@ -293,3 +303,5 @@ tests_unit_clusterd_history_test_ring_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fs
 tests_unit_clusterd_store_test_backup_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create
 
 EXTRA_DIST += tests/unit/data/released
+unit_tests += tests/unit/clusterd/control/test_survives
+tests_unit_clusterd_control_test_survives_LDADD = tests/trace/libtrace.a $(LDADD)

@@ -308,7 +308,7 @@ static void need_token_watcher(struct loop *loop)
 {
 	struct core_standing standing;
 
-	if (loop->token_watcher || !state_count(core_state(loop->core), WIRE__TABLE__TABLE_FENCE))
+	if (loop->token_watcher)
 		return;
 	core_standing(loop->core, &standing);
 	if (standing.open)

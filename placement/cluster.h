@@ -76,6 +76,8 @@ struct plan_cluster {
 	size_t vms_n;
 	const struct plan_rule *rules;
 	size_t rules_n;
+	uint64_t degraded;		/* nodes that take only the VMs which fit nowhere else */
+	bool fails_by_domain;		/* a failure domain counts as one loss */
 };
 
 static inline uint64_t plan_bit(uint32_t node)

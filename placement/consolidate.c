@@ -122,10 +122,11 @@ static unsigned empty_some(struct job *job, unsigned most)
 static bool has_choice(const struct job *job, uint32_t vm)
 {
 	uint64_t starts = job->cluster.vms[vm].starts, on = job->assignment->on[vm];
-	int losses = (int)job->consolidate->losses;
+	unsigned losses = job->consolidate->losses;
 
-	return !on || __builtin_popcountll((starts & job->assignment->nodes) | on) > losses ||
-	       __builtin_popcountll((starts & job->all) | job->was[vm]) <= losses;
+	return !on ||
+	       failover_count_units(job->real, (starts & job->assignment->nodes) | on) > losses ||
+	       failover_count_units(job->real, (starts & job->all) | job->was[vm]) <= losses;
 }
 
 /* Asked of the real nodes, as they would be asked then. */

@@ -76,6 +76,8 @@ static bool node_is_full(const struct question *q, uint32_t node, struct explain
 
 static void node_explain(const struct question *q, uint32_t node, struct explain_node *ret)
 {
+	uint64_t degraded = q->assignment->of->degraded;
+
 	*ret = (struct explain_node){ .node = node, .verdict = JUDGE_RULED_OUT };
 	ret->fullness =
 		(unsigned)(assignment_fullness(q->assignment, node, q->unit->takes) * 1000 >> 20);
@@ -89,6 +91,8 @@ static void node_explain(const struct question *q, uint32_t node, struct explain
 	if (node == q->chosen || node_breaks_rule(q, node, false, ret))
 		return;
 	ret->verdict = q->reason == PLAN_IS_PREFERRED ? JUDGE_LESS_PREFERRED : JUDGE_FULLER;
+	if ((degraded & plan_bit(node)) && !(degraded & plan_bit(q->chosen)))
+		ret->verdict = JUDGE_DEGRADED;
 }
 
 uint32_t placement_explain_vm(struct assignment *assignment, uint32_t vm, bool move,

@@ -17,6 +17,7 @@ enum explain_verdict {
 	JUDGE_TOGETHER,			/* … or not there, with which it must be together */
 	JUDGE_FULL,			/* left < takes of resource */
 	JUDGE_BREAKS_RULE,		/* one that is no must, and kept on the chosen one */
+	JUDGE_DEGRADED,			/* and the chosen one is not */
 	JUDGE_LESS_PREFERRED,		/* than the chosen one */
 	JUDGE_FULLER,			/* than the chosen one: fullness of this one */
 	JUDGE_CHOSEN,

@@ -71,11 +71,26 @@ static size_t count_unplaced(struct question *q, uint64_t dead, uint64_t effort,
 
 /* ---- which sets of nodes ---- */
 
+uint64_t failover_unit(const struct assignment *assignment, uint32_t node)
+{
+	return plan_bit(node) |
+	       (assignment->of->fails_by_domain ? assignment->domain[node - 1] : 0);
+}
+
+unsigned failover_count_units(const struct assignment *assignment, uint64_t nodes)
+{
+	unsigned n = 0;
+
+	for (; nodes; n++)
+		nodes &= ~failover_unit(assignment, plan_lowest(nodes));
+	return n;
+}
+
 struct sets {
-	uint32_t nodes[PLAN_NODES];
-	size_t nodes_n;
+	uint64_t units[PLAN_NODES];	/* the nodes that count as one loss */
+	size_t units_n;
 	unsigned size;
-	size_t at[PLAN_NODES];		/* positions in nodes of the present set, ascending */
+	size_t at[PLAN_NODES];		/* positions in units of the present set, ascending */
 };
 
 /* n over k, which is n at most; CASES + 1 for anything above that. */
@@ -93,16 +108,35 @@ static size_t binomial_capped(size_t n, size_t k)
 	return combinations;
 }
 
+/* Adds the node's unit if it is among those that are left, and takes it from them. */
+static void add_unit(const struct assignment *assignment, uint32_t node, uint64_t *left,
+		     struct sets *sets)
+{
+	if (!(*left & plan_bit(node)))
+		return;
+	sets->units[sets->units_n++] = *left & failover_unit(assignment, node);
+	*left &= ~failover_unit(assignment, node);
+}
+
+static int64_t memory_used_on(const struct assignment *assignment, uint64_t nodes)
+{
+	int64_t sum = 0;
+
+	for (; nodes; nodes &= nodes - 1)
+		sum += assignment->use.used[plan_lowest(nodes) - 1][PLAN_MEMORY];
+	return sum;
+}
+
 static void leave_out_emptiest(const struct assignment *assignment, struct sets *sets)
 {
 	size_t worst = 0;
 
-	for (size_t i = 1; i < sets->nodes_n; i++)
-		if (assignment->use.used[sets->nodes[i] - 1][PLAN_MEMORY] <
-		    assignment->use.used[sets->nodes[worst] - 1][PLAN_MEMORY])
+	for (size_t i = 1; i < sets->units_n; i++)
+		if (memory_used_on(assignment, sets->units[i]) <
+		    memory_used_on(assignment, sets->units[worst]))
 			worst = i;
-	for (sets->nodes_n--; worst < sets->nodes_n; worst++)
-		sets->nodes[worst] = sets->nodes[worst + 1];
+	for (sets->units_n--; worst < sets->units_n; worst++)
+		sets->units[worst] = sets->units[worst + 1];
 }
 
 static uint64_t set_of(const struct sets *sets)
@@ -110,7 +144,7 @@ static uint64_t set_of(const struct sets *sets)
 	uint64_t mask = 0;
 
 	for (unsigned i = 0; i < sets->size; i++)
-		mask |= plan_bit(sets->nodes[sets->at[i]]);
+		mask |= sets->units[sets->at[i]];
 	return mask;
 }
 
@@ -118,7 +152,7 @@ static bool next_set(struct sets *sets)
 {
 	unsigned i = sets->size;
 
-	while (i > 0 && sets->at[i - 1] == sets->nodes_n - sets->size + i - 1)
+	while (i > 0 && sets->at[i - 1] == sets->units_n - sets->size + i - 1)
 		i--;
 	if (i == 0)
 		return false;
@@ -134,12 +168,11 @@ static bool first_set(const struct assignment *assignment, uint64_t alive, unsig
 {
 	*sets = (struct sets){ .size = losses };
 	for (size_t i = 0; i < assignment->of->nodes_n; i++)
-		if (alive & plan_bit(assignment->of->nodes[i].node))
-			sets->nodes[sets->nodes_n++] = assignment->of->nodes[i].node;
+		add_unit(assignment, assignment->of->nodes[i].node, &alive, sets);
 	*ret_all = true;
-	if (losses == 0 || losses > sets->nodes_n)
+	if (losses == 0 || losses > sets->units_n)
 		return false;
-	while (binomial_capped(sets->nodes_n, losses) > CASES) {
+	while (binomial_capped(sets->units_n, losses) > CASES) {
 		leave_out_emptiest(assignment, sets);
 		*ret_all = false;
 	}
@@ -200,15 +233,10 @@ size_t failover_check_sets(const struct assignment *assignment, uint64_t alive, 
 	for (size_t i = 0; i < assignment->of->nodes_n; i++)
 		there |= plan_bit(assignment->of->nodes[i].node);
 	alive &= there;
-	if (alive & plan_bit(first))
-		sets.nodes[sets.nodes_n++] = first;
-	for (size_t i = PLAN_NODES; i-- > 0;) {
-		uint32_t node = assignment->use.order[i] + 1u;
-
-		if ((alive & plan_bit(node)) && node != first)
-			sets.nodes[sets.nodes_n++] = node;
-	}
-	if (losses == 0 || losses > sets.nodes_n)
+	add_unit(assignment, first, &alive, &sets);
+	for (size_t i = PLAN_NODES; i-- > 0;)
+		add_unit(assignment, assignment->use.order[i] + 1u, &alive, &sets);
+	if (losses == 0 || losses > sets.units_n)
 		more = false;
 	for (unsigned i = 0; i < losses && more; i++)
 		sets.at[i] = i;

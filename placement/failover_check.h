@@ -13,6 +13,11 @@
 
 #include "placement/assignment.h"
 
+/* The nodes that count as one loss with this one (plan_cluster.fails_by_domain). */
+uint64_t failover_unit(const struct assignment *assignment, uint32_t node);
+/* The number of losses that would take all of these nodes. */
+unsigned failover_count_units(const struct assignment *assignment, uint64_t nodes);
+
 struct failover_check {
 	size_t cases, cases_open;	/* sets of nodes looked at, and those of them not covered */
 	bool proven;			/* those are all there are, and no search was given up */

@@ -56,6 +56,7 @@ void plan_free(struct plan *plan)
 const char *plan_reason_text(enum plan_reason reason)
 {
 	static const char *const texts[] = {
+		[PLAN_IS_HEALTHY] = "healthy",
 		[PLAN_IS_PREFERRED] = "preferred",	    [PLAN_IS_ROOMIEST] = "roomiest",
 		[PLAN_IS_SNUG] = "snug",		    [PLAN_MAKES_ROOM] = "makes-room",
 		[PLAN_EVENS] = "evens",		    [PLAN_CLEARS_WAY] = "clears-way",

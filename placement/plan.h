@@ -24,6 +24,7 @@ enum plan_reason {
 	PLAN_EVENS,			/* makes nodes more equal */
 	PLAN_CLEARS_WAY,		/* a step aside, so that others can pass */
 	PLAN_EMPTIES,			/* its node is to be switched off */
+	PLAN_IS_HEALTHY,		/* the least full of the nodes that are not degraded */
 	PLAN_REASONS
 };
 

@@ -35,12 +35,15 @@ static uint32_t fallback_node(const struct attempt *attempt, uint32_t vm)
 {
 	const struct plan_vm *of = &attempt->assignment->of->vms[vm];
 	uint64_t open = of->moves & ~plan_bit(attempt->node);
+	uint64_t healthy = ~attempt->assignment->of->degraded;
 
 	if (assignment_has_rules(attempt->assignment, vm)) {
 		open = assignment_fitting(attempt->assignment, of->takes,
 					  assignment_ruled(attempt->assignment, vm, open));
 		open = assignment_liked(attempt->assignment, vm, open);
 	}
+	if (~healthy && assignment_fitting(attempt->assignment, of->takes, open & healthy))
+		open &= healthy;
 	return assignment_emptiest(attempt->assignment, of->takes, open);
 }
 

@@ -148,10 +148,9 @@ static uint32_t preferred_node(const struct assignment *assignment, const struct
 	return 0;
 }
 
-uint32_t vm_group_choose(struct assignment *assignment, const struct vm_group *unit,
-			 enum plan_reason *ret_reason)
+static uint32_t choose_among(struct assignment *assignment, const struct vm_group *unit,
+			     uint64_t open, enum plan_reason *ret_reason)
 {
-	uint64_t open = permitted_nodes(assignment, unit, UINT64_MAX);
 	uint32_t node;
 
 	*ret_reason = PLAN_IS_ROOMIEST;
@@ -165,6 +164,21 @@ uint32_t vm_group_choose(struct assignment *assignment, const struct vm_group *u
 	if (node)
 		*ret_reason = PLAN_IS_PREFERRED;
 	return node ? node : assignment_emptiest(assignment, unit->takes, open);
+}
+
+uint32_t vm_group_choose(struct assignment *assignment, const struct vm_group *unit,
+			 enum plan_reason *ret_reason)
+{
+	uint64_t open = permitted_nodes(assignment, unit, UINT64_MAX);
+	uint32_t node = choose_among(assignment, unit, open, ret_reason), healthy;
+	enum plan_reason reason;
+
+	if (!(plan_bit(node) & assignment->of->degraded))
+		return node;
+	healthy = choose_among(assignment, unit, open & ~assignment->of->degraded, &reason);
+	if (healthy)
+		*ret_reason = reason == PLAN_IS_PREFERRED ? reason : PLAN_IS_HEALTHY;
+	return healthy ? healthy : node;
 }
 
 void vm_group_sit(struct assignment *assignment, struct vm_group *unit, uint32_t node,

@@ -205,14 +205,14 @@ check_PROGRAMS += %D%/bench/history
 # What one core costs; see tests/bench.
 check_PROGRAMS += %D%/bench/core
 %C%_bench_core_SOURCES = %D%/bench/core.c
-%C%_bench_core_LDADD = clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS) $(COMMON_EXT)
+BENCH_LIBS = clusterd/core/libcore.a $(PURE_LIBS) $(COMMON_LIBS) $(COMMON_EXT)
 check_PROGRAMS += %D%/bench/day
 %C%_bench_day_SOURCES = %D%/bench/day.c %D%/bench/day.h %D%/bench/day_rules.c \
 	%D%/bench/fleet.c %D%/bench/fleet.h %D%/bench/traces.c %D%/bench/traces.h
-%C%_bench_day_LDADD = $(%C%_bench_core_LDADD) -lm
+%C%_bench_day_LDADD = $(BENCH_LIBS) -lm
 check_PROGRAMS += %D%/bench/decide
 %C%_bench_decide_SOURCES = %D%/bench/decide.c %D%/bench/fleet.c %D%/bench/traces.c
-%C%_bench_decide_LDADD = $(%C%_bench_core_LDADD)
+%C%_bench_decide_LDADD = $(BENCH_LIBS)
 check_PROGRAMS += %D%/bench/floor
 %C%_bench_floor_SOURCES = %D%/bench/floor.c
 %C%_bench_floor_LDADD = $(CPG_LIBS)
@@ -274,7 +274,7 @@ dist-hook:
 # Each by itself: of a folder, what was built there would be taken, too.
 EXTRA_DIST += %D%/bench/README.md %D%/bench/benchlib.py %D%/bench/commit %D%/bench/load
 EXTRA_DIST += %D%/bench/create
-EXTRA_DIST += %D%/bench/failover %D%/bench/migrate %D%/bench/images.py %D%/bench/volume
+EXTRA_DIST += %D%/bench/failover %D%/bench/forecast %D%/bench/migrate %D%/bench/images.py %D%/bench/volume
 EXTRA_DIST += %D%/bench/pauses.py
 EXTRA_DIST += %D%/bench/recovery %D%/bench/overload %D%/bench/protect
 EXTRA_DIST += %D%/bench/placement %D%/bench/clusters.py %D%/bench/peers.py

@@ -11,9 +11,12 @@
 
 /* More links are possible by hand. A node that only those reach is reported, which does no harm. */
 enum { NODES_MAX = 64, LINKS_MAX = 2, CONNECT_MS = 2000 };
+/* The timeouts change when corosync.conf is reloaded, which no link reports. */
+enum { KNET_LINKS = 8, TIMING_MS = 30000 };
 
 struct token_watch {
-	cmap_handle_t stats;
+	cmap_handle_t stats, config;
+	Wire__RingTiming timing;	/* as last reported */
 	uint8_t connected[NODES_MAX][LINKS_MAX];
 };
 
@@ -62,18 +65,42 @@ static uint64_t reached_nodes(const struct token_watch *watch)
 	return nodes;
 }
 
-static int tell_silent_nodes(struct channel *channel, uint64_t nodes)
+static int tell_silent_nodes(struct channel *channel, uint64_t nodes, Wire__RingTiming *timing)
 {
 	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
 	Wire__SilentNodes silent = WIRE__SILENT_NODES__INIT;
 
 	silent.nodes = nodes;
+	silent.timing = timing;
 	news.body_case = WIRE__AGENT_NEWS__BODY_SILENT;
 	news.silent = &silent;
 	return channel_send(channel, FRAME_AGENT_NEWS, 0, &news.base);
 }
 
-/* Waits for the descriptor or the time, if not -1. 1: it is closed. -EPIPE: the daemon is gone. */
+/* Corosync requires all nodes to have the same links, so the first node stands for all. */
+static int tell_timing(struct channel *channel, struct token_watch *watch)
+{
+	Wire__RingTiming timing = WIRE__RING_TIMING__INIT;
+	uint32_t token, consensus;
+
+	if (cmap_get_uint32(watch->config, "runtime.config.totem.token", &token) != CS_OK ||
+	    cmap_get_uint32(watch->config, "runtime.config.totem.consensus", &consensus) != CS_OK)
+		return 0;
+	timing.notice_ms = token + consensus;
+	for (unsigned link = 0; link < KNET_LINKS; link++) {
+		char key[CMAP_KEYNAME_MAXLEN];
+
+		snprintf(key, sizeof(key), "nodelist.node.0.ring%u_addr", link);
+		if (cmap_get(watch->config, key, NULL, NULL, NULL) == CS_OK)
+			timing.links |= 1U << link;
+	}
+	if (timing.notice_ms == watch->timing.notice_ms && timing.links == watch->timing.links)
+		return 0;
+	watch->timing = timing;
+	return tell_silent_nodes(channel, 0, &timing);
+}
+
+/* Waits for the descriptor or the time. 1: it is closed. -EPIPE: the daemon is gone. */
 static int await_corosync(int fd, int ms)
 {
 	struct pollfd fds[] = { { .fd = CHANNEL_FD }, { .fd = fd, .events = POLLIN } };
@@ -92,11 +119,13 @@ static int watch_links(struct channel *channel, struct token_watch *watch, int f
 		uint64_t reached = reached_nodes(watch);
 
 		if (before & ~reached)
-			r = tell_silent_nodes(channel, ever & ~reached);
+			r = tell_silent_nodes(channel, ever & ~reached, NULL);
 		before = reached;
 		ever |= reached;
 		if (r == 0)
-			r = await_corosync(fd, -1);
+			r = tell_timing(channel, watch);
+		if (r == 0)
+			r = await_corosync(fd, TIMING_MS);
 	}
 	return r < 0 ? r : 0;
 }
@@ -108,8 +137,11 @@ static int connect_and_watch(struct channel *channel)
 
 	if (cmap_initialize_map(&watch.stats, CMAP_MAP_STATS) != CS_OK)
 		return 0;
-	if (cmap_fd_get(watch.stats, &fd) == CS_OK && track_links(&watch))
+	if (cmap_fd_get(watch.stats, &fd) == CS_OK && track_links(&watch) &&
+	    cmap_initialize(&watch.config) == CS_OK) {
 		r = watch_links(channel, &watch, fd);
+		cmap_finalize(watch.config);
+	}
 	cmap_finalize(watch.stats);
 	return r;
 }

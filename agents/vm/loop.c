@@ -11,6 +11,7 @@
 
 #include "agents/common/serve.h"
 #include "agents/vm/device/tpm_keeper.h"
+#include "agents/vm/hardware/watch.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -121,6 +122,7 @@ int agent_run(const char *uri, const char *key)
 	agent->key = key;
 	serve_hello(agent->channel, "vm");
 	tpm_keeper_take_up();
+	hardware_watch_start(&(struct hardware_source){ "", CLUSTERD_RUN_DIR, HARDWARE_PERIOD_MS });
 	r = vm_link_start(agent);
 	if (r == 0)
 		vm_agent_serve(agent);

@@ -19,8 +19,10 @@
 #include "agents/vm/capabilities.h"
 #include "agents/vm/device/tap_vlan.h"
 #include "agents/vm/file_check.h"
+#include "agents/vm/hardware/watch.h"
 #include "agents/vm/host_memory.h"
 #include "agents/vm/vm.h"
+#include "agents/vm/write_probe.h"
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
@@ -276,14 +278,22 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 	struct volume_job *look = (struct volume_job *)job;
 	struct statvfs fs;
 	struct stat st;
-	bool there, news;
+	bool there, is_written, news;
+	uint32_t probe_node;
 
 	look->begun = true;
+	pthread_mutex_lock(&look->agent->lock);
+	look->volume->asked_ms = clock_ms();
+	probe_node = look->volume->probe_node;
+	pthread_mutex_unlock(&look->agent->lock);
 	there = stat(look->volume->path, &st) == 0 && S_ISDIR(st.st_mode) &&
 		access(look->volume->path, W_OK) == 0;
 	if (!there || statvfs(look->volume->path, &fs) < 0)
 		fs = (struct statvfs){ 0 };
+	is_written = there && probe_node && write_probe_passes(look->volume->path, probe_node);
 	pthread_mutex_lock(&look->agent->lock);
+	look->volume->is_written = is_written;
+	look->volume->asked_ms = 0;
 	look->volume->free_mib = fs.f_bavail * fs.f_frsize >> 20;
 	look->volume->size_mib = (fs.f_blocks - fs.f_bfree + fs.f_bavail) * fs.f_frsize >> 20;
 	news = !look->volume->looked || (there && look->volume->there_ms == 0);
@@ -296,11 +306,7 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 		vm_facts_queue(look->agent, false);
 }
 
-static void ignore_late(struct job *job)
-{
-}
-
-/* A job that was due before it got a thread has not begun: the next one may. */
+/* A job that the pool has refused has not begun: the next one may. */
 static void free_volume_look(struct job *job)
 {
 	struct volume_job *look = (struct volume_job *)job;
@@ -313,15 +319,13 @@ static void free_volume_look(struct job *job)
 	free(look);
 }
 
+/* The job has no deadline, so that a mount that hangs is not counted against libvirt. */
 static void look_at_volume(struct agent *agent, struct vm_volume *volume)
 {
 	struct volume_job *look = mem_new(struct volume_job);
 
 	*look = (struct volume_job){
-		.job = { .due_ms = clock_ms() + STUCK_MS,
-			 .run = run_volume,
-			 .late = ignore_late,
-			 .free = free_volume_look },
+		.job = { .run = run_volume, .free = free_volume_look },
 		.agent = agent,
 		.volume = volume,
 	};
@@ -365,6 +369,21 @@ static void await_volumes(struct agent *agent)
 	}
 }
 
+/* A look that still waits for a thread says nothing about the storage. */
+static void tell_volume_state(const struct vm_volume *volume, uint64_t now_ms,
+			      Wire__NodeFacts *facts)
+{
+	bool is_there = volume->there_ms && now_ms - volume->there_ms < VOLUME_LATE_MS;
+	bool hangs = volume->asked_ms && now_ms - volume->asked_ms >= GATHER_MS;
+
+	if (is_there)
+		facts_add_name(&facts->volumes, &facts->n_volumes, volume->name);
+	else if (hangs || (volume->looked && !volume->there_ms))
+		facts_add_name(&facts->lost_volumes, &facts->n_lost_volumes, volume->name);
+	if (is_there && volume->is_written)
+		facts_add_name(&facts->written_volumes, &facts->n_written_volumes, volume->name);
+}
+
 /* True: all that a Watch names is among the facts, or is known not to be there. */
 static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 {
@@ -385,11 +404,12 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 		const struct vm_volume *volume = agent->facts->volumes[i];
 
 		whole &= volume->looked || late;
-		if (volume->there_ms && now_ms - volume->there_ms < VOLUME_LATE_MS)
-			facts_add_name(&facts->volumes, &facts->n_volumes, volume->name);
+		tell_volume_state(volume, clock_ms(), facts);
 	}
 	pthread_mutex_unlock(&agent->lock);
 	sort_names(facts->volumes, &facts->n_volumes);
+	sort_names(facts->lost_volumes, &facts->n_lost_volumes);
+	sort_names(facts->written_volumes, &facts->n_written_volumes);
 	return whole;
 }
 
@@ -435,6 +455,7 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 		}
 		free(volumes[i]->name);
 		volumes[i]->name = mem_strdup(watch->volumes[i]->name);
+		volumes[i]->probe_node = watch->volumes[i]->fence_on_loss ? watch->node : 0;
 	}
 	for (size_t i = 0; i < agent->facts->volumes_n; i++) {
 		struct vm_volume *old = agent->facts->volumes[i];
@@ -548,6 +569,7 @@ static void run_gather(struct job *job, struct libvirt_connection *link)
 	pthread_mutex_unlock(&agent->lock);
 	gather_kernel(agent->key, facts);
 	vm_faults_gather(agent, facts);
+	hardware_watch_gather(facts);
 	whole = gather_volumes(agent, facts);
 	asked = agent_connect(agent, link, &conn, why) == 0;
 	if (asked)

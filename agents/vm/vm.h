@@ -152,6 +152,9 @@ struct vm_volume {
 	char *name, *path;
 	uint64_t there_ms; /* when it was last seen to be there; 0: never */
 	bool looking, looked; /* at this moment; ever */
+	uint64_t asked_ms; /* when the present look began; 0: none has */
+	uint32_t probe_node; /* this node, if it is to prove that it writes there; else 0 */
+	bool is_written;
 	uint64_t size_mib, free_mib; /* when it was last seen */
 };
 

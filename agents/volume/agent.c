@@ -151,7 +151,7 @@ static bool volume_report_differs(const Wire__VolumeNews *told, Wire__VolumeNews
 	uint64_t free_mib = news->free_mib, far;
 	bool same;
 
-	if (!told)
+	if (!told || !told->write_us != !write_us)
 		return true;
 	far = free_mib > told->free_mib ? free_mib - told->free_mib : told->free_mib - free_mib;
 	news->write_us = told->write_us;

@@ -86,6 +86,7 @@ static const struct setting_default {
 	{ "stop_timeout", "0s", "stop_timeout_s" },
 	{ "max_blackout", "0s", "max_blackout_ms" },
 	{ "max_move", "0s", "max_move_s" },
+	{ "back", "none", "back_s" },
 	{ "max_cpu_wait", "default", "max_cpu_wait" },
 	{ "max_memory_wait", "default", "max_memory_wait" },
 	{ "apart", "", "apart" },

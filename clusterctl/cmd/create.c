@@ -124,6 +124,7 @@ static int create_print_result(struct ctl *ctl, const json_t *wanted)
 		field_text(wanted, "node"), json_string_value(json_array_get(links, 0)));
 	create_say_balancing(ctl);
 	setup_say_ports();
+	ctl_say("as you add nodes, clusterctl survives shows which failures the cluster survives");
 	return ctl->json ? ctl_print_json(json_deep_copy(wanted)) : EXIT_OK;
 }
 

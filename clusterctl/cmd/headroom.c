@@ -15,27 +15,33 @@ static json_t *tied_in(const struct cluster_model *snapshot, const struct plan_q
 
 	for (size_t i = 0; i < planning->plan.unplaced_n; i++) {
 		uint32_t vm = planning->plan.unplaced[i];
+		uint64_t own = snapshot->cluster.fails_by_domain ? snapshot->cluster.vms[vm].on
+								 : planning->nodes;
 
-		if (!(snapshot->cluster.vms[vm].starts & ~planning->nodes) &&
+		if (!(snapshot->cluster.vms[vm].starts & ~own) &&
 		    !cluster_model_is_stranded(snapshot, vm))
 			json_array_append_new(tied, json_string(snapshot->vm_names[vm]));
 	}
 	return tied;
 }
 
-/* The plan for the death of each node that is up: [{node, moves, unplaced, tied, …}]. */
+/* The plan for the death of each node or domain: [{node, moves, unplaced, tied, …}]. */
 static json_t *plans_of(const struct cluster_model *snapshot)
 {
 	json_t *plans = json_array();
 
-	for (uint64_t up = snapshot->up; up; up &= up - 1) {
-		struct plan_query planning = { .kind = PLANNING_RESTART, .nodes = up & -up };
+	for (uint64_t up = snapshot->up; up; up &= ~cluster_model_unit(snapshot, plan_lowest(up))) {
+		uint32_t node = plan_lowest(up);
+		struct plan_query planning = { .kind = PLANNING_RESTART,
+					       .nodes = cluster_model_unit(snapshot, node) };
+		const char *domain =
+			snapshot->cluster.fails_by_domain ? snapshot->domain_names[node] : NULL;
 		json_t *json, *plan;
 
 		plan_query_run(snapshot, &planning);
 		json = plan_query_json(snapshot, &planning);
 		plan = json_pack("{s:s, s:O, s:O, s:o}", "node",
-				 snapshot->node_names[plan_lowest(up)], "moves",
+				 domain ? domain : snapshot->node_names[node], "moves",
 				 json_object_get(json, "moves"), "unplaced",
 				 json_object_get(json, "unplaced"), "tied",
 				 tied_in(snapshot, &planning));
@@ -43,6 +49,8 @@ static json_t *plans_of(const struct cluster_model *snapshot)
 				    json_string(field_text(json, "no_failover")));
 		json_object_set_new(plan, "failover_waits",
 				    json_string(field_text(json, "failover_waits")));
+		if (domain)
+			json_object_set_new(plan, "is_domain", json_true());
 		json_array_append_new(plans, plan);
 		json_decref(json);
 		plan_query_done(&planning);
@@ -131,8 +139,9 @@ int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 	}
 	show_plans(ctl, plans);
 	if (covered)
-		printf("Any one node can fail: every VM that is allowed on other nodes can restart "
-		       "on one of them.\n");
+		printf("Any one %s can fail: every VM that is allowed on other nodes can restart "
+		       "on one of them.\n",
+		       snapshot->cluster.fails_by_domain ? "failure domain" : "node");
 	print_unplaced(plans);
 	json_decref(plans);
 	return covered ? EXIT_OK : EXIT_FAILED;

@@ -7,6 +7,7 @@
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/report/show_outage.h"
 
 #include <stdarg.h>
 
@@ -64,7 +65,7 @@ static const char *end_of(const json_t *incident)
 
 /* The longest time that a VM was down, and how many there are and still wait. */
 struct recovery {
-	size_t vms, waiting, late;
+	size_t vms, waiting, booting, late;
 	json_int_t longest_ms;
 };
 
@@ -76,14 +77,16 @@ static struct recovery recovery_of(const json_t *incident)
 
 	json_array_foreach(json_object_get(incident, "vms"), i, vm) {
 		json_int_t up_ms = field_number(vm, "up_ms");
+		json_int_t outage_ms = field_number(vm, "outage_ms") ?: up_ms;
 
 		recovery.vms++;
 		recovery.waiting += field_true(vm, "awaited") ||
 				    (field_is(incident, "end", "open") && !up_ms &&
 				     !is_down(incident));
+		recovery.booting += field_true(vm, "boots");
 		recovery.late += up_ms > field_number(incident, "budget_ms");
-		if (up_ms > recovery.longest_ms)
-			recovery.longest_ms = up_ms;
+		if (outage_ms > recovery.longest_ms)
+			recovery.longest_ms = outage_ms;
 	}
 	recovery.vms += (size_t)field_number(incident, "vms_more");
 	return recovery;
@@ -96,6 +99,8 @@ static void cell_recovery(struct table *table, const json_t *incident)
 
 	if (recovery.waiting)
 		table_cell_toned(table, TABLE_BAD, "waits");
+	else if (recovery.booting)
+		table_cell_toned(table, TABLE_WARN, "not ready");
 	else if (recovery.longest_ms)
 		table_cell_toned(table, recovery.late ? TABLE_WARN : TABLE_GOOD,
 				 text_format_ms(text, (uint64_t)recovery.longest_ms));
@@ -202,7 +207,7 @@ static void line_of_what_is_done(struct table *table, const json_t *incident)
 	if (is_down(incident))
 		line_at(table, 0, "no action is taken: the node's VMs keep running, but are not "
 			"restarted if they stop");
-	if (is_storage(incident))
+	if (is_storage(incident) && field_number(incident, "cut_ms"))
 		line_at(table, field_number(incident, "cut_ms"),
 			"the node is cut off from the volume, so that its VMs can run elsewhere");
 }
@@ -271,6 +276,25 @@ static void line_of_vm(struct table *table, const json_t *incident, const json_t
 		show_line(table, name, "stayed where it was");
 }
 
+static void line_of_outage(struct table *table, const json_t *incident, const json_t *vm)
+{
+	_cleanup_(freep) char *forecast =
+		show_span(field_number(vm, "forecast_ms"), field_true(vm, "forecast_partial"));
+	_cleanup_(freep) char *outage =
+		show_span(field_number(vm, "outage_ms"), !field_number(incident, "notice_ms"));
+	const char *expected = field_number(vm, "forecast_ms") ? forecast : "none";
+	bool has_booted = field_number(vm, "ready_ms") > field_number(vm, "up_ms");
+	json_int_t back_s = field_number(vm, "back_s");
+
+	if (field_number(vm, "outage_ms"))
+		show_linef(table, "", "%s %s after the failure; forecast: %s",
+			   has_booted ? "ready" : "began to boot", outage, expected);
+	else if (field_true(vm, "boots"))
+		show_linef(table, "", "its guest has not become ready; forecast: %s", expected);
+	if (back_s && field_number(vm, "outage_ms") > back_s * 1000)
+		show_linef(table, "", "LATE for its back=%" JSON_INTEGER_FORMAT "s", back_s);
+}
+
 static void print_incident(struct ctl *ctl, const json_t *incident)
 {
 	_cleanup_(table_freep) struct table *head = table_new_plain(2);
@@ -291,6 +315,11 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 		show_linef(head, "power-off", "%s by %s", field_text(incident, "answer"), who);
 	table_write(head, stdout, ctl->colour);
 	printf("\n");
+	if (field_number(incident, "notice_ms")) {
+		table_cellf(timeline, "-%.1f s",
+			    (double)field_number(incident, "notice_ms") / 1000);
+		table_cell(timeline, "the failure, as computed from the timeouts");
+	}
 	line_at(timeline, 0, "%s", field_text(incident, "reason"));
 	line_of_what_is_done(timeline, incident);
 	line_of_pulse(timeline, incident);
@@ -299,8 +328,10 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 		line_at(timeline, field_number(incident, "end_ms"), "%s%s%s", end_of(incident),
 			*text ? ": " : "", text);
 	table_write(timeline, stdout, ctl->colour);
-	json_array_foreach(json_object_get(incident, "vms"), i, vm)
+	json_array_foreach(json_object_get(incident, "vms"), i, vm) {
 		line_of_vm(vms, incident, vm);
+		line_of_outage(vms, incident, vm);
+	}
 	if (i)
 		printf("\n");
 	table_write(vms, stdout, ctl->colour);

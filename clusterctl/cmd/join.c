@@ -314,6 +314,7 @@ static void say_unprotected(struct ctl *ctl, const char *node, bool replaces)
 		ctl_say("not protected yet: %s", field_text(status, "room"));
 	if (*field_text(status, "power_loss"))
 		ctl_say("not protected against power loss: %s", field_text(status, "power_loss"));
+	ctl_say("to see which failures the cluster survives now, run clusterctl survives");
 	json_decref(status);
 	json_decref(fences);
 }

@@ -5,12 +5,33 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/session.h"
 #include "clusterctl/cmdtable/monitoring.h"
 #include "frontends/metrics/metrics.h"
 #include "process/clock.h"
+
+/* Only the leader reports them. An older daemon lacks the verb, which costs only these metrics. */
+static void gather_survivals(struct ctl *ctl, json_t *answers)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_t *change, *rows;
+	size_t i;
+
+	json_array_foreach(json_object_get(answers, "watch"), i, change) {
+		const json_t *status = json_object_get(change, "record");
+
+		if (!field_is(change, "table", "status") ||
+		    !field_is(json_object_get(status, "standing"), "leader_name",
+			      field_text(json_object_get(status, "node"), "name")))
+			continue;
+		if (ctl_ask_list(ctl, ctl_request("survives"), &rows, &error))
+			json_object_set_new(answers, "survives", rows);
+		return;
+	}
+}
 
 /* NULL with *ret_error. */
 static char *gather_metrics(struct ctl *ctl, struct ctl_error *ret_error)
@@ -31,6 +52,7 @@ static char *gather_metrics(struct ctl *ctl, struct ctl_error *ret_error)
 	if (!ctl_ask_object(ctl, ctl_request("tally"), &data, ret_error))
 		return NULL;
 	json_object_set_new(answers, "tally", data);
+	gather_survivals(ctl, answers);
 	return metrics_text(answers);
 }
 

@@ -279,6 +279,17 @@ static void line_of_ring(struct table *table, const json_t *node)
 		   *why ? ": " : "", why);
 }
 
+static void lines_of_hardware(struct table *table, const json_t *node)
+{
+	_cleanup_(freep) char *ignored = show_texts(json_object_get(node, "ignore_hardware"));
+	const json_t *fault;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(node, "facts"), "hardware"), i, fault)
+		show_line(table, "hardware fault", field_text(fault, "text"));
+	show_line(table, "ignore_hardware", ignored);
+}
+
 /* For a cluster with a migration network. */
 static void line_of_migration(struct table *table, const json_t *node)
 {
@@ -306,6 +317,7 @@ static void print_node(struct ctl *ctl, const json_t *node, const json_t *fences
 	show_line(table, "address", field_text(node, "address"));
 	line_of_migration(table, node);
 	line_of_ring(table, node);
+	lines_of_hardware(table, node);
 	show_line(table, "failure_domain", field_text(node, "failure_domain"));
 	show_line(table, "placement", field_true(node, "drained") ? "no"
 				      : is_quarantined(node)	  ? "no, in quarantine"

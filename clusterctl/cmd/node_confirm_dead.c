@@ -33,7 +33,7 @@ static bool preview_failover(struct ctl *ctl, const char *name, json_int_t incar
 		ctl_error_free(ret_error);
 		ctl_say("The effects cannot be previewed, because there is no quorum. In a "
 			"two-node cluster, the remaining node will continue alone and start the "
-			"VMs of %s", name);
+			"VMs of %s. With a disk witness, it must first win that witness", name);
 		return true;
 	}
 	ctl_say("%s", field_text(verdict, "text"));

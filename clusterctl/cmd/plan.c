@@ -48,8 +48,8 @@ static bool read_question(const struct cli_call *call, struct plan_query *ret,
 	return !why.len;
 }
 
-/* Names of nodes with commas in between. */
-static bool read_nodes(const struct cluster_model *snapshot, const char *names,
+/* Names of nodes or failure domains, with commas in between. */
+static bool read_nodes(struct cluster_model *snapshot, const char *names,
 		       struct plan_query *ret, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *copy = mem_strdup(names);
@@ -58,8 +58,15 @@ static bool read_nodes(const struct cluster_model *snapshot, const char *names,
 	while ((name = strsep(&rest, ",")) != NULL) {
 		uint64_t node = plan_bit(cluster_model_node(snapshot, name));
 
+		if (!node || (cluster_model_domain(snapshot, name) &&
+			      snapshot->cluster.fails_by_domain)) {
+			node = cluster_model_domain(snapshot, name);
+			snapshot->cluster.fails_by_domain = true;
+		}
 		if (!node) {
-			*ret_error = ctl_error_no_such(name, "the snapshot has no node '%s'", name);
+			*ret_error = ctl_error_no_such(name,
+						       "there is no node or failure domain '%s'",
+						       name);
 			return false;
 		}
 		if (ret->kind == PLANNING_DRAIN && !(node & snapshot->up)) {
@@ -76,7 +83,7 @@ static bool read_nodes(const struct cluster_model *snapshot, const char *names,
 }
 
 /* of: the nodes, or NULL. */
-static bool plan_choose_nodes(const struct cluster_model *snapshot, const char *of,
+static bool plan_choose_nodes(struct cluster_model *snapshot, const char *of,
 			      struct plan_query *ret, struct ctl_error *ret_error)
 {
 	if (!ret->losses)
@@ -104,6 +111,7 @@ static char *move_reason_text(const json_t *move)
 	} reasons[] = {
 		{ "preferred", "it prefers that node" },
 		{ "roomiest", "that node will be the least full" },
+		{ "healthy", "that node is the least full of those that are not degraded" },
 		{ "snug", "packed tightly, so that more VMs fit" },
 		{ "makes-room", "frees capacity for " },
 		{ "evens", "balances the nodes" },
@@ -342,19 +350,20 @@ static void show_cover(const struct printer *printer)
 	unsigned losses = printer->planning->losses;
 	bool proven = printer->planning->cover.proven;
 	const char *other = printer->planning->empty ? "other " : "";
+	const char *unit = printer->snapshot->cluster.fails_by_domain ? "failure domain" : "node";
 
 	if (!cover)
 		return;
 	if (printer->planning->cover.cases_open)
 		show_open(printer, cover);
-	else if (printer->planning->no_failover)
-		printf("Apart from that, every VM could restart on the remaining nodes.\n");
+	else if (printer->planning->no_failover || *field_text(printer->json, "failover_waits"))
+		printf("The remaining nodes would have room for every VM.\n");
 	else if (losses == 1)
-		printf("Any %snode can fail: every VM can restart on the remaining nodes.\n",
-		       other);
+		printf("Any %s%s can fail: every VM can restart on the remaining nodes.\n", other,
+		       unit);
 	else
-		printf("%s %u %snodes can fail: every VM can restart on the remaining nodes.\n",
-		       proven ? "Any" : "In the cases checked, any", losses, other);
+		printf("%s %u %s%ss can fail: every VM can restart on the remaining nodes.\n",
+		       proven ? "Any" : "In the cases checked, any", losses, other, unit);
 	if (!proven)
 		printf("There are too many cases to check them all: only the %lld in which the "
 		       "fullest nodes fail were checked.\n",

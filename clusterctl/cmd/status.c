@@ -255,8 +255,7 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 	return exit;
 }
 
-/* Monitoring systems show the first line of stdout, so the error goes there only. */
-static int status_fail(struct ctl *ctl, struct ctl_error *error)
+int status_fail(struct ctl *ctl, struct ctl_error *error)
 {
 	_cleanup_(freep) char *line = table_clean(error->text);
 

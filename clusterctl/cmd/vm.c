@@ -13,6 +13,7 @@
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/report/show_outage.h"
 #include "clusterctl/report/vm_backup.h"
 #include "clusterctl/vm/definition.h"
 #include "domain/definition.h"
@@ -362,6 +363,20 @@ static void line_of_protection(struct table *table, const json_t *protected)
 			   *reason ? ": " : "", reason);
 }
 
+static void lines_of_outage(struct table *table, const json_t *vm)
+{
+	const json_t *outage = json_object_get(vm, "outage");
+	_cleanup_(freep) char *times = show_outage(json_object_get(outage, "times"));
+	const char *warning = field_text(outage, "warning");
+
+	if (json_is_object(outage))
+		show_linef(table, "outage", "%s if its node %s", times,
+			   field_is(outage, "failure", "power") ? "loses power" : "fails");
+	if (field_number(vm, "back_s"))
+		show_linef(table, "back", "%" JSON_INTEGER_FORMAT " s%s%s",
+			   field_number(vm, "back_s"), *warning ? ": " : "", warning);
+}
+
 static void line_of_pending(struct table *table, const json_t *vm)
 {
 	const char *name = field_text(vm, "name"), *what = field_text(vm, "pending");
@@ -419,6 +434,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	lines_of_snapshots(table, vm);
 	show_line(table, "saved in", field_text(vm, "image"));
 	line_of_protection(table, json_object_get(vm, "protected"));
+	lines_of_outage(table, vm);
 	if (field_number(vm, "tries") && !given_up)
 		show_linef(table, "failures", "%" JSON_INTEGER_FORMAT, field_number(vm, "tries"));
 	if (field_number(vm, "op"))

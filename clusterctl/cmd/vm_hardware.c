@@ -170,11 +170,30 @@ static int set_boot_order(struct ctl *ctl, const struct cli_call *call)
 	return ctl_fail(ctl, &error);
 }
 
+/* The forecast comes from the planner, which apply cannot ask. */
+static void warn_of_back(struct ctl *ctl, const struct cli_call *call, const char *name)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *vm = NULL;
+	const char *warning;
+	bool is_set = false;
+
+	for (size_t i = 1; i < call->words_n; i++)
+		is_set |= strncmp(cli_word(call, i), "back=", strlen("back=")) == 0;
+	if (!is_set || cli_has(call, "plan") ||
+	    !ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm, &error))
+		return;
+	warning = field_text(json_object_get(vm, "outage"), "warning");
+	if (*warning)
+		ctl_say("Warning: %s", warning);
+}
+
 int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
 	size_t sizes = count_sizes(call);
 	struct ctl_error error = { 0 };
+	int exit;
 
 	if (find_boot_order(call))
 		return set_boot_order(ctl, call);
@@ -189,10 +208,13 @@ int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 				"take effect immediately");
 		return ctl_fail(ctl, &error);
 	}
-	return change_command(
+	exit = change_command(
 		ctl, "vm_set",
 		json_pack("{s:s,s:o}", "name", change.name, "changes", changes_of(ctl, call)),
 		&change);
+	if (exit == EXIT_OK)
+		warn_of_back(ctl, call, change.name);
+	return exit;
 }
 
 int cmd_vm_discard_edit(struct ctl *ctl, const struct cli_call *call)

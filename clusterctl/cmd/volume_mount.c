@@ -84,12 +84,14 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "export", field_text(volume, "source"));
 	show_line(table, "wwid", field_text(volume, "wwid"));
 	rows_of_portals(table, volume);
-	show_line(table, "state", field_text(volume, "state"));
+	show_line(table, "state", field_is(volume, "driver", "dir") ? "declared shared"
+								    : field_text(volume, "state"));
 	show_line(table, "reason", field_text(volume, "reason"));
 	show_line(table, "refused", field_text(volume, "refusal"));
 	show_line(table, "note", waits);
 	show_line(table, "owner", field_text(volume, "owner_name"));
 	show_line(table, "disk witness", field_text(volume, "witness"));
+	show_line(table, "on_loss", field_true(volume, "fence_on_loss") ? "fence" : "");
 	if (size)
 		show_line(table, "size", text_format_mib(text, size));
 	show_line(table, "resize", grows);

@@ -4,6 +4,7 @@
 #define CLUSTERCTL_CMDTABLE_COMMANDS_H
 
 struct ctl;
+struct ctl_error;
 struct cli_call;
 
 typedef int command_fn(struct ctl *ctl, const struct cli_call *call);
@@ -48,6 +49,9 @@ command_fn cmd_volume_set, cmd_volume_devices, cmd_volume_grow, cmd_volume_vms;
 command_fn cmd_settings_get, cmd_settings_set;
 command_fn cmd_operation_list, cmd_operation_show, cmd_operation_wait, cmd_operation_cancel;
 command_fn cmd_plan, cmd_what_if, cmd_balance, cmd_consolidate, cmd_headroom;
+command_fn cmd_survives;
+/* Ends a monitoring check. Such systems show the first line of stdout, so the error goes there. */
+int status_fail(struct ctl *ctl, struct ctl_error *error);
 command_fn cmd_balance_status, cmd_balance_pause, cmd_balance_resume;
 command_fn cmd_why_vm, cmd_why_not, cmd_snapshot;
 command_fn cmd_events, cmd_report;

@@ -122,8 +122,8 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.run = cmd_incident_list,
 		.brief = "list node failures and their outcome",
-		.help = "Lists recent incidents, open ones first. RECOVERY is the time until the "
-			"last of the node's VMs was running again.",
+		.help = "Lists recent incidents, open ones first. RECOVERY is the time from the "
+			"failure until the last of the node's VMs was ready again.",
 		.example = "  clusterctl incident list",
 	},
 	{

@@ -13,6 +13,8 @@ static const struct cli_key node_keys[] = {
 	  "the node's one or two IP addresses for Corosync", CLI_ADDRESS },
 	{ "gone", "yes|no",
 	  "whether the node is permanently gone and another machine replaces it" },
+	{ "ignore_hardware", "PART,...|none",
+	  "all parts whose faults do not degrade the node: memory, disk, temperature, power" },
 	{ "web", "URL", "URL of the node's Cockpit, if browsers cannot reach it by the node name" },
 	{ 0 },
 };

@@ -15,17 +15,43 @@
 		"now", NULL, "apply the plan: live-migrate the VMs" \
 	}
 
+#define BY_UNIT \
+	{ "by", "node|domain", "what counts as one failure (default: placement.failure_unit)" }
+
 static const struct cli_command commands[] = {
+	{
+		.words = "survives",
+		.role = ROLE_READER,
+		.args = { { "NODE", CLI_NODE, CLI_OPTIONAL } },
+		.options = {
+			{ "while", "drain|off",
+			  "assume that NODE is drained, or drained and switched off" },
+			{ "show", "FAILURE", "show every VM of one failure, like node/n1" },
+			{ "ignore", "FAILURE,...", "leave out these failures, or kinds like link" },
+			{ "all", NULL, "also list the survived failures of a large cluster" },
+		},
+		.run = cmd_survives,
+		.brief = "show what happens if anything fails",
+		.help = "Shows one row for each thing that can fail: a node, its power and BMC, a "
+			"failure domain, a link, a fence device, a node's path to a volume, a "
+			"volume, and an uplink. The exit status is 0 if all is survived, 1 if VMs "
+			"would be down or late, 2 if the cluster would stop, and 3 if that is "
+			"unknown.",
+		.example = "  clusterctl survives\n"
+			   "  clusterctl survives --show power/n1\n"
+			   "  clusterctl survives --while drain n2",
+	},
 	{
 		.words = "headroom",
 		.role = ROLE_READER,
-		.options = { OF_SNAPSHOT },
+		.options = { OF_SNAPSHOT, BY_UNIT },
 		.run = cmd_headroom,
 		.brief = "check whether all VMs still fit if any node fails",
 		.help = "Shows, for each node, where its VMs would start if it failed now. The "
 			"exit status is 1 if any VM would not fit. To check the failure of any two "
 			"nodes at once, use plan admission 2.",
-		.example = "  clusterctl headroom",
+		.example = "  clusterctl headroom\n"
+			   "  clusterctl headroom --by domain",
 	},
 	{
 		.words = "balance",
@@ -96,13 +122,14 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.args = { { "WHAT", CLI_TEXT, CLI_OPTIONAL, plan_query_words },
 			  { "OF", CLI_TEXT, CLI_OPTIONAL } },
-		.options = { OF_SNAPSHOT },
+		.options = { OF_SNAPSHOT, BY_UNIT },
 		.run = cmd_plan,
 		.brief = "show where VMs would go in a given scenario",
 		.help = "Shows where VMs would go, and changes nothing. WHAT is one of: restart "
 			"[NODE,...] (these nodes fail); place (place the VMs that are not on any "
 			"node); drain NODE,...; balance; admission [N] (any N nodes fail); or "
-			"consolidate [N]. The exit status is 1 if a VM cannot be placed.",
+			"consolidate [N]. A failure domain can stand for its nodes. The exit "
+			"status is 1 if a VM cannot be placed.",
 		.example = "  clusterctl plan restart n1,n2\n"
 			   "  clusterctl plan --snapshot cluster.json admission 2",
 	},

@@ -42,6 +42,7 @@ static const struct cli_key set_keys[] = {
 	{ "balance", "yes|no", "whether the balancer may migrate the VM" },
 	{ "protect_network", "yes|no",
 	  "whether the VM moves off a node whose bridge has no uplink" },
+	{ "back", "TIME|none", "warn if it would not be ready this soon after its node fails" },
 	{ "max_cpu_wait", "PERCENT|default",
 	  "share of the time that the VM may wait for a CPU before the balancer acts, like 5%" },
 	{ "max_memory_wait", "PERCENT|default",

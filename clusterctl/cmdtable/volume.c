@@ -10,6 +10,8 @@ static const struct cli_key volume_keys[] = {
 	{ "portals", "ADDRESS:PORT,...",
 	  "full list of iSCSI portals; applied once each node has tested them" },
 	{ "witness", "yes|no", "let this LUN decide which of two nodes continues alone" },
+	{ "on_loss", "wait|fence",
+	  "whether a node that alone loses the volume is powered off (nfs, dir)" },
 	{ "drop", "VM/FILE", "delete a disk that no longer belongs to any VM (lvm)" },
 	{ "adopt", "VM/FILE:MIB:NUMBER", "register a disk again after clusterd --restore (lvm)" },
 	{ 0 },

@@ -115,6 +115,7 @@ void cluster_model_for_balance(struct cluster_model *snapshot)
 		/* If it counted on its source, too, another VM would be sent after it. */
 		if (ahead)
 			vms[i].on = ahead;
+		vms[i].moves &= ~snapshot->cluster.degraded | vms[i].on;
 		if (ahead || snapshot->stays[i] || snapshot->drains[i] != SNAPSHOT_LIVE)
 			vms[i].moves = 0;
 	}
@@ -302,27 +303,76 @@ const char *cluster_model_no_failover(const struct cluster_model *snapshot, uint
 		return "the queried node has no quorum";
 	if ((unsigned)__builtin_popcountll(snapshot->voters & ~dead) < snapshot->votes_needed)
 		return "the cluster would lose its quorum";
-	if (snapshot->votes_needed && nodes > 2 &&
+	if (snapshot->votes_needed && nodes > 2 && (dead & ~snapshot->self_fencing) &&
 	    2 * (size_t)__builtin_popcountll(dead & snapshot->up) >= nodes)
 		return "half of the cluster would be lost, so no node would be fenced";
 	return first_text(snapshot->no_failover, dead);
 }
 
+/* Those of the nodes whose whole unit is among them. */
+static uint64_t whole_units(const struct cluster_model *snapshot, uint64_t nodes)
+{
+	uint64_t whole = 0;
+
+	for (uint64_t left = nodes; left; left &= left - 1)
+		if (!(cluster_model_unit(snapshot, plan_lowest(left)) & snapshot->up & ~nodes))
+			whole |= left & -left;
+	return whole;
+}
+
 const char *cluster_model_failover_waits(const struct cluster_model *snapshot, uint64_t dead)
 {
-	return first_text(snapshot->failover_waits, dead);
+	const char *why = first_text(snapshot->failover_waits, dead);
+
+	if (!why && snapshot->cluster.fails_by_domain)
+		why = first_text(snapshot->domain_waits, whole_units(snapshot, dead));
+	return why;
+}
+
+uint64_t cluster_model_domain(const struct cluster_model *snapshot, const char *name)
+{
+	uint64_t nodes = 0;
+
+	for (uint32_t node = 1; name && *name && node <= PLAN_NODES; node++)
+		if (snapshot->domain_names[node] && strcmp(snapshot->domain_names[node], name) == 0)
+			nodes |= plan_bit(node);
+	return nodes;
+}
+
+uint64_t cluster_model_unit(const struct cluster_model *snapshot, uint32_t node)
+{
+	if (!snapshot->cluster.fails_by_domain)
+		return plan_bit(node);
+	return plan_bit(node) | cluster_model_domain(snapshot, snapshot->domain_names[node]);
+}
+
+/* The nodes of so many units, chosen to include most of the precious nodes. */
+static uint64_t worst_units(const struct cluster_model *snapshot, unsigned losses,
+			    uint64_t precious)
+{
+	uint64_t dead = 0;
+
+	for (; losses; losses--) {
+		uint64_t worst = 0;
+
+		for (uint64_t left = snapshot->up & ~dead; left; left &= left - 1) {
+			uint64_t unit = cluster_model_unit(snapshot, plan_lowest(left));
+
+			if (!worst || __builtin_popcountll(unit & precious) >
+					      __builtin_popcountll(worst & precious))
+				worst = unit;
+		}
+		dead |= worst;
+	}
+	return dead;
 }
 
 const char *cluster_model_no_failover_of_any(const struct cluster_model *snapshot, unsigned losses)
 {
-	const char *why;
-	uint64_t dead = 0;
+	uint64_t most_voters = worst_units(snapshot, losses, snapshot->voters);
+	uint64_t most_nodes = worst_units(snapshot, losses, snapshot->up);
+	const char *why = cluster_model_no_failover(snapshot, most_voters)
+				  ?: cluster_model_no_failover(snapshot, most_nodes);
 
-	for (uint64_t left = snapshot->up; left && losses; losses--, left &= ~dead) {
-		uint64_t worst = left & snapshot->voters ? left & snapshot->voters : left;
-
-		dead |= worst & -worst;
-	}
-	why = cluster_model_no_failover(snapshot, dead);
 	return why ? why : first_text(snapshot->no_failover, snapshot->up);
 }

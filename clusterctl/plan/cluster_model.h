@@ -36,6 +36,7 @@ struct cluster_model {
 	json_t *json;				/* names are borrowed from it */
 	struct plan_cluster cluster;
 	const char *node_names[PLAN_NODES + 1];	/* by number; NULL: there is none */
+	const char *domain_names[PLAN_NODES + 1];	/* by node; NULL: it has none */
 	const char **vm_names, **rule_names;	/* by position */
 	enum cluster_model_drain *drains;		/* of VMs, by position */
 	uint64_t *used_mib;			/* the same: memory that goes with it */
@@ -50,10 +51,12 @@ struct cluster_model {
 	uint64_t links[PLAN_NODES + 1][PLAN_NODES + 1];
 	uint32_t at_once[PLAN_NODES + 1];	/* migrations that a node has side by side */
 	uint64_t up, takes_vms;			/* masks of nodes */
+	uint64_t self_fencing;		/* nodes that need no fence device */
 	uint64_t voters;			/* those that count towards the quorum now */
 	unsigned votes_needed;			/* 0: the document does not say */
 	/* By number: why nothing would restart after its death, or only after a person's word. */
 	const char *no_failover[PLAN_NODES + 1], *failover_waits[PLAN_NODES + 1];
+	const char *domain_waits[PLAN_NODES + 1];	/* the latter if its whole domain fails */
 	const char *why_none[PLAN_NODES + 1];	/* … why it takes no VMs; NULL: not said */
 	uint64_t cpu[PLAN_NODES + 1];		/* what their processors give, by number */
 	json_t *node_of, *vm_of;		/* name -> number, position */
@@ -94,6 +97,10 @@ void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, boo
 /* The number of a node, and the position of a VM, by name; 0 and -1: there is none. */
 uint32_t cluster_model_node(const struct cluster_model *snapshot, const char *name);
 int64_t cluster_model_vm(const struct cluster_model *snapshot, const char *name);
+/* The nodes of the failure domain with that name. */
+uint64_t cluster_model_domain(const struct cluster_model *snapshot, const char *name);
+/* The nodes that count as one failure with this one. */
+uint64_t cluster_model_unit(const struct cluster_model *snapshot, uint32_t node);
 
 /*
  * What keeps a VM from starting on a node, or from going on there, but for room and rules between
@@ -111,7 +118,7 @@ bool cluster_model_is_stranded(const struct cluster_model *snapshot, uint32_t vm
 const char *cluster_model_no_failover(const struct cluster_model *snapshot, uint64_t dead);
 /* NULL, or why their VMs would restart only after an administrator has confirmed the death. */
 const char *cluster_model_failover_waits(const struct cluster_model *snapshot, uint64_t dead);
-/* NULL, or why nothing would restart after the death of the worst so many nodes. */
+/* NULL, or why nothing would restart after the death of the worst so many units. */
 const char *cluster_model_no_failover_of_any(const struct cluster_model *snapshot, unsigned losses);
 
 /*

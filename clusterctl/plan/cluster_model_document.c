@@ -134,6 +134,8 @@ static json_t *keep_settings(json_t *list)
 			  percent_of(list, "balance.low_percent"), "load_for",
 			  off ? "balance" : "all");
 
+	if (strcmp(setting_value(list, "placement.failure_unit"), "domain") == 0)
+		json_object_set_new(settings, "failure_unit", json_string("domain"));
 	json_decref(list);
 	return settings;
 }

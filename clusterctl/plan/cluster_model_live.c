@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/plan/cluster_model_live.h"
 
+#include <string.h>
+
 #include "clusterctl/plan/cluster_model_document.h"
 
 json_t *cluster_model_live_document(struct ctl *ctl, const char *but, struct ctl_error *ret_error)
@@ -22,8 +24,14 @@ struct cluster_model *cluster_model_live_or_file(struct ctl *ctl, const char *fi
 {
 	struct cluster_model *snapshot = NULL;
 	char why[SNAPSHOT_WHY_SIZE];
+	const char *by = ctl->call ? cli_value(ctl->call, "by") : NULL;
 	json_t *document;
 
+	if (by && strcmp(by, "node") != 0 && strcmp(by, "domain") != 0) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+					    "--by must be node or domain, not '%s'", by);
+		return NULL;
+	}
 	if (file) {
 		snapshot = cluster_model_load(file, why);
 	} else {
@@ -35,5 +43,7 @@ struct cluster_model *cluster_model_live_or_file(struct ctl *ctl, const char *fi
 	if (!snapshot)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s",
 					    file ? file : "the daemon's reply", why);
+	else if (by)
+		snapshot->cluster.fails_by_domain = strcmp(by, "domain") == 0;
 	return snapshot;
 }

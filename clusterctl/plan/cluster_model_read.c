@@ -123,10 +123,11 @@ static void read_settings(struct reader *r)
 	static const char *const fields[] = {
 		"vcpu_ratio",	  "overhead_mib", "overhead_percent", "reserve_mib",
 		"reserve_percent", "high_percent", "low_percent",     "losses",	     "make_room",
-		"load_for",
+		"load_for",	  "failure_unit",
 		NULL,
 	};
 	static const char *const loads[] = { "all", "balance" };
+	static const char *const units[] = { "node", "domain" };
 	static const char *const rooms[] = { "none", "move", "stop" };
 	const json_t *settings = json_object_get(r->to->json, "settings");
 	struct json_strict *s = &r->strict;
@@ -144,6 +145,8 @@ static void read_settings(struct reader *r)
 	r->to->high = (unsigned)read_percent(r, settings, "high_percent", 80);
 	r->to->low = (unsigned)read_percent(r, settings, "low_percent", 70);
 	r->to->losses = (unsigned)json_strict_number(s, settings, "losses", 1, PLAN_NODES, 1);
+	r->to->cluster.fails_by_domain =
+		json_strict_word(s, settings, "failure_unit", units, ARRAY_SIZE(units), 0) == 1;
 	r->load_aside = json_strict_word(s, settings, "load_for", loads, ARRAY_SIZE(loads), 0) == 1;
 	r->to->room = (enum placement_room)json_strict_word(
 		s, settings, "make_room", rooms, ARRAY_SIZE(rooms), RESTART_TOUCHES_NONE);
@@ -233,6 +236,7 @@ static void read_failover(struct reader *r, const json_t *node, uint32_t id)
 		r->to->voters |= plan_bit(id);
 	r->to->no_failover[id] = json_strict_sentence(s, node, "no_failover");
 	r->to->failover_waits[id] = json_strict_sentence(s, node, "failover_waits");
+	r->to->domain_waits[id] = json_strict_sentence(s, node, "domain_waits");
 }
 
 static void read_node(struct reader *r, const json_t *node, uint32_t before, struct plan_node *ret)
@@ -242,6 +246,7 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 		"pages_2m_mib", "pages_1g_mib", "cpus", "load",	     "net_mbit",   "cpu_mask",
 		"has",	       "vcpus",		"links", "moves_at_once", "failure_domain",
 		"votes",       "votes_needed",	"no_failover", "failover_waits", "why_none",
+		"degraded",    "domain_waits", "fences_itself",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;
@@ -256,6 +261,11 @@ static void read_node(struct reader *r, const json_t *node, uint32_t before, str
 	learn_name(r, r->to->node_of, "node", name, id);
 	ret->node = id;
 	ret->domain = domain_number(r, json_strict_text(s, node, "failure_domain"));
+	r->to->domain_names[id] = json_strict_text(s, node, "failure_domain");
+	if (json_strict_true(s, node, "fences_itself", false))
+		r->to->self_fencing |= plan_bit(id);
+	if (json_strict_true(s, node, "degraded", false))
+		r->to->cluster.degraded |= plan_bit(id);
 	read_has(r, node, ret->has);
 	learn_having(r, node, id);
 	r->to->node_names[id] = name;

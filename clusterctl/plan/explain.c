@@ -84,6 +84,9 @@ void plan_explain_write(const struct cluster_model *snapshot, uint32_t vm, bool 
 	case JUDGE_BREAKS_RULE:
 		buf_printf(out, "possible, but would break rule %s because of %s", rule, other);
 		break;
+	case JUDGE_DEGRADED:
+		buf_append_str(out, "possible, but its hardware is degraded");
+		break;
 	case JUDGE_LESS_PREFERRED:
 		buf_append_str(out, "possible, but less preferred");
 		break;

@@ -113,7 +113,7 @@ static bool may_lose_all(const struct cluster_model *snapshot, struct plan_query
 	uint64_t taking = assignment->nodes & snapshot->takes_vms;
 	struct failover_check *cover = &planning->cover;
 
-	if ((unsigned)__builtin_popcountll(taking) > planning->losses)
+	if (failover_count_units(assignment, taking) > planning->losses)
 		return false;
 	*cover = (struct failover_check){
 		.cases = 1, .cases_open = 1, .proven = true, .nodes = taking
@@ -572,12 +572,29 @@ json_t *plan_query_broken(const struct cluster_model *snapshot)
 
 /* ---- all of it ---- */
 
+/* Why VMs would wait for an administrator after a failure that is asked about; NULL: none would. */
+static const char *why_restart_waits(const struct cluster_model *snapshot,
+				     const struct plan_query *planning)
+{
+	if (planning->kind == PLANNING_RESTART && planning->plan.steps_n)
+		return cluster_model_failover_waits(snapshot, planning->nodes);
+	if (planning->kind != PLANNING_ADMISSION || !snapshot->cluster.fails_by_domain)
+		return NULL;
+	for (size_t i = 0; i < snapshot->cluster.vms_n; i++) {
+		uint64_t on = snapshot->cluster.vms[i].on;
+
+		if (on && snapshot->domain_waits[plan_lowest(on)])
+			return snapshot->domain_waits[plan_lowest(on)];
+	}
+	return NULL;
+}
+
 json_t *plan_query_json(const struct cluster_model *snapshot, const struct plan_query *planning)
 {
 	static const double unit = 4294967296.0;
 	bool covers = asks_for_cover(planning);
 	bool unproven = planning->plan.gave_up || (covers && !planning->cover.proven);
-	const char *waits = cluster_model_failover_waits(snapshot, planning->nodes);
+	const char *waits = why_restart_waits(snapshot, planning);
 	char digest[20];
 	json_t *json;
 
@@ -600,7 +617,7 @@ json_t *plan_query_json(const struct cluster_model *snapshot, const struct plan_
 		json_object_set_new(json, "empty", names_in(snapshot, planning->empty));
 	if (planning->no_failover)
 		json_object_set_new(json, "no_failover", json_string(planning->no_failover));
-	if (waits && planning->kind == PLANNING_RESTART && planning->plan.steps_n)
+	if (waits)
 		json_object_set_new(json, "failover_waits", json_string(waits));
 	json_object_set_new(json, "broken", plan_query_broken(snapshot));
 	return json;

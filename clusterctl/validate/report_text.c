@@ -77,6 +77,7 @@ void validation_print(const struct ctl *ctl, const json_t *validation)
 	print_checks(ctl, list);
 	print_remedies(list);
 	print_last(json_object_get(validation, "last"));
+	printf("\nTo see which failures the cluster survives, run clusterctl survives.\n");
 	printf("\n%" JSON_INTEGER_FORMAT " passed, %" JSON_INTEGER_FORMAT " warn, %"
 	       JSON_INTEGER_FORMAT " failed\n", field_number(validation, "passed"),
 	       field_number(validation, "warned"), field_number(validation, "failed"));

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "clusterd/control/drain_progress.h"
 #include "clusterd/core/cluster/corosync_conf.h"
+#include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/quarantine.h"
@@ -103,6 +104,8 @@ const char *derived_node_state(const struct view_source *source, const Wire__Nod
 			return "up, libvirt not ready";
 		if (node->quarantine && !node->drained)
 			return "up, in quarantine";
+		if (!node->drained && node_is_degraded(node, NULL))
+			return "up, degraded";
 		return node->drain ? "up, draining" : node->drained ? "up, drained" : "up";
 	case WIRE__NODE__STATE__DAEMON_DOWN:
 		return "daemon-down";

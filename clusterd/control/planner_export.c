@@ -8,6 +8,8 @@
 #include "clusterd/control/drain_progress.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/cluster/hardware.h"
+#include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/fencing/quarantine.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/usage.h"
@@ -86,6 +88,8 @@ static void set_failover(json_t *json, const struct view_source *source, const W
 		json_object_set_new(json, "no_failover", view_text(failover.never));
 	if (*failover.waits && is_up(source, node))
 		json_object_set_new(json, "failover_waits", view_text(failover.waits));
+	if (*failover.domain_waits && is_up(source, node))
+		json_object_set_new(json, "domain_waits", view_text(failover.domain_waits));
 }
 
 static const char *why_no_vms(const Wire__Node *node)
@@ -122,6 +126,10 @@ json_t *planner_export_of_node(const struct view_source *source, const void *rec
 		   queue_at_once(source->state, (uint32_t)node->id, (uint32_t)node->id));
 	if (!node_takes_vms(node))
 		json_object_set_new(json, "why_none", view_text(why_no_vms(node)));
+	if (proof_needs_no_device(source->state, node))
+		json_object_set_new(json, "fences_itself", json_true());
+	if (node_is_degraded(node, NULL))
+		json_object_set_new(json, "degraded", json_true());
 	set_failover(json, source, node);
 	words_only(json);
 	return json;

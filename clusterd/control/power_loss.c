@@ -2,50 +2,24 @@
 #include "clusterd/control/power_loss.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
+#include "clusterd/core/survive/failure.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/fence.h"
 #include "messages/witness.h"
 
-/* Agents whose device is a part of the machine that it switches. */
-static const char *const built_in[] = {
-	"fence_amt",	 "fence_amt_ws",  "fence_drac",	     "fence_drac5",	"fence_idrac",
-	"fence_ilo",	 "fence_ilo2",	  "fence_ilo3",	     "fence_ilo3_ssh",	"fence_ilo4",
-	"fence_ilo4_ssh", "fence_ilo5",	  "fence_ilo5_ssh",  "fence_ilo_mp",	"fence_ilo_ssh",
-	"fence_imm",	 "fence_ipmilan", "fence_ipmilanplus", "fence_redfish", "fence_rsa",
-	"fence_rsb",
-};
-
-static bool is_built_in(const Wire__Fence *fence)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(built_in); i++)
-		if (strcmp(built_in[i], fence->agent) == 0)
-			return true;
-	return false;
-}
-
 /* The device that would be silent, if no other one is left that proves something; else NULL. */
 static const Wire__Fence *only_built_in(const struct state *state, uint32_t node)
 {
-	const Wire__Fence *found = NULL;
+	const struct failure failure = { FAILURE_POWER, vm_phase_bit(node) };
 
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
-		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
-
-		if (!fence_is_tested(fence, node))
-			continue;
-		if (!is_built_in(fence))
-			return NULL;
-		found = found ? found : fence;
-	}
-	return found;
+	return failure_device(state, &failure, node) ? NULL : node_proving_device(state, node);
 }
 
 /* The caller frees the advice. is_for_luns: a proof that covers only VMs on LUNs would help. */

@@ -23,6 +23,7 @@
 #include "messages/fence.h"
 #include "messages/judge.h"
 #include "messages/stuck.h"
+#include "messages/survive.h"
 #include "messages/vm.h"
 #include "messages/witness.h"
 
@@ -306,6 +307,38 @@ static void name_nodes(const struct state *state, uint64_t nodes, struct buf *ou
 			   node_name(state, plan_lowest(left)));
 }
 
+/* With placement.failure_unit=domain, room is of no use without the quorum and a proof. */
+static bool any_domain_is_fatal(const struct view_source *source, char *ret_why, size_t size)
+{
+	const struct state *state = source->state;
+
+	if (strcmp(state_setting(state, SET_PLACEMENT_FAILURE_UNIT), "domain") != 0 ||
+	    strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") == 0 ||
+	    !state_setting_number(state, SET_PLACEMENT_LOSSES))
+		return false;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		struct failure failure = { FAILURE_DOMAIN,
+					   node_usage_domain(state, (uint32_t)node->id) };
+		char why[JUDGE_WHY_SIZE];
+
+		if (!node->failure_domain[0] || protect_goes_on(source, &failure, why, sizeof(why)))
+			continue;
+		record_linef(ret_why, size, MSG_SURVIVES_DOMAIN_STOPS, node->failure_domain, why);
+		return true;
+	}
+	for (size_t i = 0; !*ret_why && i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		struct protect_failover failover;
+
+		protect_failover(source, node, &failover);
+		if (*failover.domain_waits && node_may_hold_managed(state, (uint32_t)node->id))
+			record_linef(ret_why, size, MSG_SURVIVES_DOMAIN_WAITS, node->failure_domain,
+				     failover.domain_waits);
+	}
+	return false;
+}
+
 void protect_room(const struct view_source *source, char *ret_why, size_t size)
 {
 	const Wire__Cluster *cluster = state_cluster(source->state);
@@ -313,6 +346,8 @@ void protect_room(const struct view_source *source, char *ret_why, size_t size)
 	uint64_t missing = 0, dead = admission_stands(source->state, source->busy.loads,
 						      source->standing.ready, ret_why, size);
 
+	if (any_domain_is_fatal(source, ret_why, size))
+		return;
 	for (size_t i = 0; dead && cluster && i < cluster->n_voters; i++)
 		missing |= vm_phase_bit(cluster->voters[i]) & ~source->standing.members;
 	if (!missing || voters_present(source, ~dead) >= voters_needed(source))
@@ -547,10 +582,30 @@ static bool keeps_its_place(const struct view_source *source, const Wire__Vm *vm
 	return false;
 }
 
+/* Whether a cut would free every VM that is to fail over from the node. */
+static bool has_only_vms_on_luns(const struct state *state, uint32_t node)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (vm->owner != node || why_exempt(vm))
+			continue;
+		if (!volume_could_cut_off(state, vm))
+			return false;
+		any = true;
+	}
+	return any || witness_in_force(state);
+}
+
 void protect_failover(const struct view_source *source, const Wire__Node *node,
 		      struct protect_failover *ret)
 {
 	const Wire__Cluster *cluster = state_cluster(source->state);
+	uint32_t id = (uint32_t)node->id;
+	const struct failure domain = { FAILURE_DOMAIN, node_usage_domain(source->state, id) };
+	bool by_cut = proof_can_cut_off(source->state) && has_only_vms_on_luns(source->state, id);
 
 	*ret = (struct protect_failover){ 0 };
 	if (!cluster)
@@ -559,7 +614,97 @@ void protect_failover(const struct view_source *source, const Wire__Node *node,
 		     voters_present(source, vm_phase_bit((uint32_t)node->id)) > 0;
 	ret->votes_needed = voters_needed(source);
 	if (others_can_act(source, node, ret->never, sizeof(ret->never)))
-		death_is_provable(source, node, false, ret->waits, sizeof(ret->waits));
+		death_is_provable(source, node, by_cut, ret->waits, sizeof(ret->waits));
+	if (node->failure_domain[0] && !node->witness)
+		protect_is_proven(source, &domain, id, by_cut, ret->domain_waits,
+				  sizeof(ret->domain_waits));
+}
+
+/* Can the death of the node be proven with the devices that the failure leaves? */
+static bool is_provable_after(const struct view_source *source, const struct failure *failure,
+			      const Wire__Node *node, bool by_cut, char *ret_why, size_t size)
+{
+	if (!by_cut && !proof_needs_no_device(source->state, node) &&
+	    node_proving_device(source->state, (uint32_t)node->id) &&
+	    !failure_device(source->state, failure, (uint32_t)node->id)) {
+		snprintf(ret_why, size, MSG_SURVIVES_DARK, node->name);
+		return false;
+	}
+	return death_is_provable(source, node, by_cut, ret_why, size);
+}
+
+/* One of two voters needs no budget for the power-off by which it goes on. */
+static bool other_voter_goes_on(const struct view_source *source, const struct failure *failure,
+				const Wire__Node *dead, char *ret_why, size_t size)
+{
+	bool is_proven = witness_in_force(source->state) ||
+			 failure_device(source->state, failure, (uint32_t)dead->id);
+	char why[JUDGE_WHY_SIZE];
+
+	if (is_provable_after(source, failure, dead, is_proven, why, sizeof(why)) &&
+	    (witness_in_force(source->state) || others_have_key(source, dead, why, sizeof(why))))
+		return witness_serves(source, ~failure->nodes, ret_why, size);
+	record_linef(ret_why, size, MSG_SURVIVES_NOT_ALONE, why);
+	return false;
+}
+
+bool protect_goes_on(const struct view_source *source, const struct failure *failure, char *ret_why,
+		     size_t size)
+{
+	const Wire__Cluster *cluster = state_cluster(source->state);
+	size_t left = voters_present(source, ~failure->nodes);
+
+	ret_why[0] = '\0';
+	if (source->standing.disputed)
+		snprintf(ret_why, size, MSG_PROTECT_DISPUTED);
+	else if (left < voters_needed(source))
+		snprintf(ret_why, size, MSG_SURVIVES_NO_MAJORITY, left, cluster->n_voters);
+	for (size_t i = 0; !*ret_why && cluster->n_voters == 2 && i < 2; i++)
+		if (failure->nodes & source->standing.members & vm_phase_bit(cluster->voters[i]))
+			other_voter_goes_on(source, failure,
+					    state_node(source->state, cluster->voters[i]), ret_why,
+					    size);
+	return !*ret_why;
+}
+
+bool protect_is_proven(const struct view_source *source, const struct failure *failure,
+		       uint32_t id, bool is_on_luns, char *ret_why, size_t size)
+{
+	const Wire__Node *node = state_node(source->state, id);
+
+	/* That guard holds back power-offs and cuts, but a lease ends by itself. */
+	if (half_is_lost(source->state, source->standing.ring & ~failure->nodes) &&
+	    !proof_needs_no_device(source->state, node)) {
+		snprintf(ret_why, size, MSG_PROTECT_HALF);
+		return false;
+	}
+	return is_provable_after(source, failure, node,
+				 is_on_luns && proof_can_cut_off(source->state), ret_why, size);
+}
+
+enum protection protect_judge_restart(const struct view_source *source, const Wire__Vm *vm,
+				      uint32_t id, char *ret_why, size_t size)
+{
+	const Wire__Node *node = state_node(source->state, id);
+
+	if (why_exempt(vm)) {
+		snprintf(ret_why, size, "%s", why_exempt(vm));
+		return PROTECTION_EXEMPT;
+	}
+	/* A VM that is about to start is judged as if it ran. */
+	if (vm->phase != WIRE__VM__PHASE__OFF && not_running(source, vm)) {
+		snprintf(ret_why, size, "%s", not_running(source, vm));
+		return NOT_PROTECTED;
+	}
+	if (network_disks_outlive_lease(vm, node)) {
+		snprintf(ret_why, size, MSG_PROTECT_NETWORK_DISK, node->name, node->name);
+		return NOT_PROTECTED;
+	}
+	if (!has_all_disks(source, vm, ret_why, size) ||
+	    affinity_has_rival_partner(source->state, vm, ret_why, size) ||
+	    !has_failover_target(source, vm, ret_why, size))
+		return NOT_PROTECTED;
+	return PROTECTED;
 }
 
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
@@ -577,9 +722,7 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 	}
 	if (why || !vm_is_freed(source, vm, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
-	    !has_all_disks(source, vm, ret_why, size) ||
-	    affinity_has_rival_partner(source->state, vm, ret_why, size) ||
-	    !has_failover_target(source, vm, ret_why, size) ||
+	    protect_judge_restart(source, vm, vm->owner, ret_why, size) != PROTECTED ||
 	    !keeps_its_place(source, vm, ret_why, size))
 		return NOT_PROTECTED;
 	return PROTECTED;

@@ -12,6 +12,7 @@
 
 #include "base/buf.h"
 #include "clusterd/control/derived_state.h"
+#include "clusterd/core/survive/failure.h"
 
 /*
  * NOT_MEANT: no failover is wanted. The reason is a few words, except for PROTECTED.
@@ -20,12 +21,24 @@ enum protection { PROTECTED, NOT_PROTECTED, PROTECTION_EXEMPT };
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size);
 
+/*
+ * The same judgement in parts, for any failure that takes nodes. Would the other nodes keep their
+ * quorum? Would they get a proof for a node's VMs? Could the VM start elsewhere, given room?
+ */
+bool protect_goes_on(const struct view_source *source, const struct failure *failure, char *ret_why,
+		     size_t size);
+bool protect_is_proven(const struct view_source *source, const struct failure *failure,
+		       uint32_t node, bool is_on_luns, char *ret_why, size_t size);
+enum protection protect_judge_restart(const struct view_source *source, const Wire__Vm *vm,
+				      uint32_t node, char *ret_why, size_t size);
+
 /* The part of that which is the same for all VMs of a node. */
 struct protect_failover {
 	bool votes;			/* the node counts towards the quorum now */
 	size_t votes_needed;
 	char never[JUDGE_WHY_SIZE];	/* why the others would not act after its death, or "" */
 	char waits[JUDGE_WHY_SIZE];	/* why they would wait for an administrator, or "" */
+	char domain_waits[JUDGE_WHY_SIZE]; /* the same if its whole failure domain fails */
 };
 void protect_failover(const struct view_source *source, const Wire__Node *node,
 		      struct protect_failover *ret);

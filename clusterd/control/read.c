@@ -34,6 +34,7 @@
 #include "wire/json_text.h"
 #include "wire/limits.h"
 #include "wire/message.h"
+#include "wire/utf8.h"
 
 enum { EVENTS_DEFAULT = 100, EVENTS_MAX = 100000, XML_PART = 24 * 1024, SKIP_A_PAGE = 4096 };
 
@@ -51,6 +52,8 @@ enum key {
 	KEY_LOG = 1 << 10,
 	KEY_WHOLE = 1 << 11,
 	KEY_RANGE = 1 << 12,
+	KEY_FAILURE = 1 << 13,
+	KEY_OFF = 1 << 14,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -107,11 +110,7 @@ static void leave_out(json_t *item, const char *field)
 		json_object_set_new(item, mark, json_true());
 }
 
-/*
- * An item too large for a record loses its largest fields, and says so, unless the client takes it
- * in parts. Returns its size.
- */
-static size_t make_fit(const struct read_request *reading, json_t *item)
+size_t read_make_fit(const struct read_request *reading, json_t *item)
 {
 	static const char *const first[] = { "xml", "live", "essence", "facts", "marks", "vms" };
 	size_t size, turns = ARRAY_SIZE(first) + json_object_size(item);
@@ -177,7 +176,7 @@ static json_t *fill_page(struct read_request *reading, const struct view_source 
 		if (table == WIRE__TABLE__TABLE_VM && is_left_out(reading, source, record))
 			continue;
 		item = make_item(reading, source, record);
-		used += make_fit(reading, item) + 1;
+		used += read_make_fit(reading, item) + 1;
 		if (used > PAGE_MAX && json_array_size(list) > 0) {
 			json_decref(item);
 			break;
@@ -328,7 +327,7 @@ static int page_node(struct read_request *reading, const struct view_source *sou
 	if (!node)
 		return no_such(ret_refusal, "node", reading->name, "node");
 	*ret_data = view_make(&view_node, source, node);
-	make_fit(reading, *ret_data);
+	read_make_fit(reading, *ret_data);
 	*ret_last = true;
 	return 0;
 }
@@ -348,7 +347,7 @@ static int page_vm(struct read_request *reading, const struct view_source *sourc
 	if (domain_has_open_screen(vm->xml))
 		json_array_append_new(json_object_get(*ret_data, "warnings"),
 				      view_text(MSG_SCREEN_OPEN));
-	make_fit(reading, *ret_data);
+	read_make_fit(reading, *ret_data);
 	*ret_last = true;
 	return 0;
 }
@@ -409,7 +408,7 @@ static int page_operation(struct read_request *reading, const struct view_source
 	if (!operation)
 		return no_such(ret_refusal, "operation", number, "operation");
 	*ret_data = view_make(&view_operation, source, operation);
-	make_fit(reading, *ret_data);
+	read_make_fit(reading, *ret_data);
 	*ret_last = true;
 	return 0;
 }
@@ -614,6 +613,7 @@ static const struct verb verbs[] = {
 	{ "watch", 0, KEY_FOLLOW },
 	{ "problems", 0, 0, read_problems },
 	{ "balance", 0, KEY_NAME | KEY_NODE_NAME, read_balance },
+	{ "survives", 0, KEY_NODE_NAME | KEY_OFF | KEY_FAILURE, read_survives },
 	{ "history", 0, KEY_NAME | KEY_NODE_NAME | KEY_RANGE, read_history },
 	{ "usage", 0, 0, read_usage },
 	{ "tally", 0, 0, read_tally },
@@ -687,6 +687,17 @@ static bool take_name(char name[WIRE_NAME_MAX + 1], const json_t *value)
 	return true;
 }
 
+static bool take_failure(struct read_request *reading, const json_t *value)
+{
+	size_t len = json_string_length(value);
+
+	if (!len || len > 2 * WIRE_STRING_MAX ||
+	    !wire_text_ok(json_string_value(value), len, false))
+		return false;
+	reading->failure = mem_strdup(json_string_value(value));
+	return true;
+}
+
 static bool take_number(uint64_t *number, const json_t *value, json_int_t max)
 {
 	if (!json_is_integer(value) || json_integer_value(value) < 0 ||
@@ -705,6 +716,11 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 		return take_name(reading->node_name, value);
 	case KEY_NAMES:
 		return take_names(reading, value);
+	case KEY_FAILURE:
+		return take_failure(reading, value);
+	case KEY_OFF:
+		reading->is_off = json_is_true(value);
+		return json_is_boolean(value);
 	case KEY_BRIEF:
 		reading->brief = json_is_true(value);
 		return json_is_boolean(value);
@@ -748,6 +764,7 @@ static unsigned key_named(const char *name)
 		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW }, { "range_s", KEY_RANGE },
 		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
 		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG }, { "whole", KEY_WHOLE },
+		{ "failure", KEY_FAILURE }, { "off", KEY_OFF },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -825,6 +842,7 @@ void read_request_free(struct read_request *reading)
 	history_query_free(reading->history);
 	json_decref(reading->names);
 	json_decref(reading->rest);
+	free(reading->failure);
 	free(reading);
 }
 

@@ -47,6 +47,8 @@ struct read_request {
 	Wire__Drill *drill;		/* to do that; else NULL */
 	Wire__LogAsk *log;		/* to send that; else NULL */
 	uint64_t range_s;
+	char *failure;			/* the only one that is asked for; NULL: all */
+	bool is_off;			/* the drained node is assumed to be switched off */
 	struct history_query *history;	/* that it waits for; else NULL */
 };
 
@@ -57,5 +59,14 @@ read_page_fn read_problems, read_history, read_usage, read_tally, read_keys, rea
 
 /* read_balance.c */
 read_page_fn read_balance;
+
+/* read_survives.c */
+read_page_fn read_survives;
+
+/*
+ * An item too large for a record loses its largest fields, and says so, unless the client takes it
+ * in parts. Returns its size.
+ */
+size_t read_make_fit(const struct read_request *reading, json_t *item);
 
 #endif

@@ -184,6 +184,14 @@ static void take_facts(struct core *core, const Wire__NodeFacts *told)
 	wire_free(before);
 }
 
+static void take_timing(struct core *core, const Wire__RingTiming *timing)
+{
+	wire__ring_timing__init(&core->executor->ring_timing);
+	core->executor->ring_timing.notice_ms = timing->notice_ms;
+	core->executor->ring_timing.links = timing->links;
+	reconcile_queue_hear(&core->queue, TOPIC_HERE);
+}
+
 void executor_news(struct core *core, const Wire__AgentNews *news, struct update *update)
 {
 	struct executor *executor = core->executor;
@@ -233,7 +241,10 @@ void executor_news(struct core *core, const Wire__AgentNews *news, struct update
 			exec_volume_news(core, news->volume);
 		break;
 	case WIRE__AGENT_NEWS__BODY_SILENT:
-		exec_stand_by(core, news->silent->nodes, update);
+		if (news->silent->timing)
+			take_timing(core, news->silent->timing);
+		else
+			exec_stand_by(core, news->silent->nodes, update);
 		break;
 	case WIRE__AGENT_NEWS__BODY_BEATS:
 		exec_self_fence_news(core, news->beats);

@@ -251,6 +251,7 @@ struct executor {
 	bool watch_told;		/* all that it names was reported */
 	bool watch_over;		/* it was answered */
 	Wire__NodeFacts *facts;
+	Wire__RingTiming ring_timing;	/* from the token watcher; notice_ms 0: none yet */
 	bool whole;			/* facts name the volumes, since the agent came up */
 	uint64_t report_ms;		/* last NodeReport */
 	uint64_t first_ms;		/* when the first one could be made */
@@ -262,6 +263,7 @@ struct executor {
 	uint64_t watched;		/* of the cluster's VMs and what they name: a digest */
 	uint64_t files;			/* the same of the files that this node checks … */
 	uint64_t files_basis;		/* … and needed_files_basis() for that */
+	uint64_t denied_ms, denied_epoch; /* when this node last said that it is not off */
 	struct idmap fences;		/* by operation: struct fence_duty */
 	struct idmap leftovers;		/* by volume: struct leftover_duty */
 	struct idmap volumes;		/* by volume: struct volume_duty */

@@ -106,6 +106,8 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	/* An uplink may have come and gone while nobody looked here. */
 	if (!leader->watching || halt)
 		idmap_free(&leader->outages, free);
+	if (!leader->watching)
+		leader_stranded_forget(core);
 	leader->watching = true;
 	leader_disarm(core, update);
 	leader_vms(core, update);
@@ -120,6 +122,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	leader_tests(core, update);
 	leader_voters(core, update);
 	leader_witness(core, update);
+	leader_stranded(core, update);
 	leader_leaving(core, update);
 	leader_ring(core, update);
 }

@@ -2,6 +2,8 @@
 #include "clusterd/core/leader_private.h"
 
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/survive/forecast.h"
+#include "wire/message.h"
 
 enum { REPEAT_MS = 1000 };
 /* A machine can be switched on a moment after its device said that it is off. */
@@ -76,5 +78,8 @@ void leader_verdict(struct core *core, const Wire__Node *node, struct watched_no
 	verdict.reason = (char *)reason;
 	verdict.held_back = (char *)held_back;
 	verdict.left_out = (char *)left_out;
+	if (state == WIRE__NODE__STATE__LOST)
+		verdict.forecast = forecast_incident(core, node, NULL);
 	core_propose_body(core, &verdict.base, update);
+	wire_free(verdict.forecast);
 }

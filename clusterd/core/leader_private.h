@@ -92,6 +92,7 @@ struct leader {
 	uint64_t ring_ms;		/* and that corosync.conf is in force */
 	uint64_t maintained_ms;		/* and a step of maintenance */
 	uint64_t witness_lost_ms;	/* since when the disk witness is of no use; 0 = it is */
+	uint64_t stranded_ms;		/* VMs were last sent away from a stranded node */
 };
 
 /*
@@ -197,6 +198,17 @@ void leader_ring(struct core *core, struct update *update);
 /* clusterd/core/cluster/leader_voters.c: other voters, when there should be. */
 void leader_voters(struct core *core, struct update *update);
 void leader_witness(struct core *core, struct update *update);
+void leader_stranded(struct core *core, struct update *update);
+/* Begins the wait for lost volumes anew, because this node has not led all the time. */
+void leader_stranded_forget(struct core *core);
+struct watched_volume *leader_watched_volume(struct core *core, uint64_t id);
+/*
+ * Migrates VMs away from a node, live or not at all. targets returns the nodes to which a VM is to
+ * go, or 0 if it stays; else it appends to who on whose behalf.
+ */
+typedef uint64_t leader_targets_fn(const struct core *core, const Wire__Vm *vm, struct buf *who);
+void leader_send_away(struct core *core, const Wire__Node *node, leader_targets_fn *targets,
+		      Wire__VmMove__Cause cause, struct update *update);
 /*
  * Removes nodes that are to be removed and do not vote. An administrator's command only says that a
  * node is leaving: a change of voters that names it may be on its way. One leader's commands stay

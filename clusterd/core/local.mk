@@ -120,6 +120,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/cluster/force.h \
 	%D%/cluster/force_jump.h \
 	%D%/cluster/leader_corosync_conf.c \
+	%D%/cluster/hardware.c \
+	%D%/cluster/hardware.h \
 	%D%/cluster/leader_node.c \
 	%D%/cluster/leader_stop.c \
 	%D%/cluster/leader_voters.c \
@@ -269,6 +271,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/template.c \
 	%D%/vm/template.h \
 	%D%/vm/leader_drain.c \
+	%D%/vm/leader_escape.c \
 	%D%/vm/leader_follow.c \
 	%D%/vm/leader_way_on.c \
 	%D%/vm/pending_disks.c \
@@ -333,6 +336,18 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/witness/disk_witness.c \
 	%D%/witness/disk_witness.h \
 	%D%/witness/leader_witness.c \
+	%D%/volume/apply_stranded.c \
+	%D%/volume/leader_stranded.c \
+	%D%/volume/stranded.c \
+	%D%/volume/stranded.h \
+	%D%/survive/apply_timing.c \
+	%D%/survive/apply_timing.h \
+	%D%/survive/failure.c \
+	%D%/survive/failure.h \
+	%D%/survive/forecast.c \
+	%D%/survive/forecast.h \
+	%D%/survive/outage.c \
+	%D%/survive/outage.h \
 	%D%/volume/resize.c \
 	%D%/volume/resize.h \
 	%D%/volume/stale_image.c \
@@ -509,3 +524,5 @@ unit_tests += tests/unit/clusterd/core/job/test_job
 tests_unit_clusterd_core_job_test_job_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/witness/test_contest
 tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/volume/test_stranded
+tests_unit_clusterd_core_volume_test_stranded_LDADD = tests/trace/libtrace.a $(LDADD)

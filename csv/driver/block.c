@@ -252,7 +252,7 @@ static void block_note_told(const struct volume_spec *spec)
 	fclose(file);
 }
 
-static void block_forget_told(const struct volume_spec *spec)
+void block_forget_told(const struct volume_spec *spec)
 {
 	_cleanup_(freep) char *name = block_told_file(spec);
 

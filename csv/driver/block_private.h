@@ -87,6 +87,7 @@ int block_tell_paths(const struct volume_spec *spec, const struct lun_device *de
 
 /* Whether multipathd has accepted the node's present key, and uses it. True if it does not tell. */
 bool block_has_told(const struct volume_spec *spec, const struct lun_device *device);
+void block_forget_told(const struct volume_spec *spec);
 
 /* Registers the key by each path that is up; 0 removes it. */
 struct registered {

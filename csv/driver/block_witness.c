@@ -10,9 +10,17 @@
 #include "base/text.h"
 #include "csv/driver/block_private.h"
 #include "csv/driver/lun_private.h"
+#include "csv/driver/multipath.h"
 #include "csv/reservation_key.h"
 #include "csv/storage/persistent_reservation.h"
 #include "messages/witness.h"
+#include "process/clock.h"
+
+/*
+ * A registration may restore a key that the rival has just removed. The rival gets this long to
+ * write its claim, so that the loser does not take the LUN from it.
+ */
+enum { RIVAL_CLAIMS_MS = 3000 };
 
 /* The highest readable copy counts; UINT64_MAX: every copy is damaged. */
 static int read_claim(struct lun *lun, const char *cluster, uint32_t node, uint64_t *ret)
@@ -146,9 +154,14 @@ static int run_race_steps(struct volume_spec spec, const struct lun_device *devi
 			r = remove_rival(&spec, lun, race->rival);
 		else if (race->step == WITNESS_CLAIM)
 			r = write_claim(&spec, lun, race->claim);
+		if (race->step == WITNESS_REGISTER && sight.is_reserved)
+			clock_sleep(RIVAL_CLAIMS_MS);
 	}
-	if (r == 0 && registered.n && race->result != WITNESS_WON)
+	if (r == 0 && registered.n && race->result != WITNESS_WON) {
+		multipath_forget_key(device);
+		block_forget_told(&spec);
 		block_register_all(&spec, device, 0, &registered, why);
+	}
 	return r;
 }
 

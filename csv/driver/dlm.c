@@ -189,6 +189,16 @@ static int dlm_systemctl(const char *verb, char *why)
 	return -EAGAIN;
 }
 
+void dlm_stop_waiting_for_all(void)
+{
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+
+	argv_add_all(&argv, "/usr/sbin/corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8",
+		     "1", NULL);
+	run_program(&(struct run){ .argv = &argv }, NULL, 0, SYSTEMCTL_MS, &result);
+}
+
 bool dlm_has_ended(void)
 {
 	return has_lockspaces() && !is_running();

@@ -21,6 +21,11 @@
  *	-EAGAIN		it does not start
  */
 int dlm_prepare(const char *run_dir, char *why);
+/*
+ * After a boot, Corosync gives one of two nodes no quorum until it has seen the other. This ends
+ * that wait. DLM still grants no lock until the absent node has been cut off.
+ */
+void dlm_stop_waiting_for_all(void);
 
 /*
  * Whether dlm_controld has ended and left mounts. Only a boot mends that: here all requests for

@@ -436,6 +436,8 @@ static int gfs2_mount(const struct volume_spec *spec, char *why)
 	r = name_table(spec, table, why);
 	if (r == 0)
 		r = block_find(spec, &device, why);
+	if (r == 0 && spec->keys_n == 1)
+		dlm_stop_waiting_for_all();
 	if (r == 0)
 		r = dlm_prepare(run_dir_of(spec), why);
 	if (r < 0)

@@ -21,6 +21,7 @@ const struct route gate_routes[] = {
 	READ("volumes", "all volumes"),
 	READ("operations", "recent operations"),
 	READ("incidents", "recent incidents"),
+	READ("survives", "what happens after each single failure"),
 	READ("settings", "all settings"),
 	{ "GET", "/v1/nodes/{name}", gate_serve_read, "node", "a node" },
 	{ "GET", "/v1/operations/{name}", gate_serve_read, "operation", "an operation, by its id" },

@@ -11,13 +11,14 @@ enum records {
 	VMS, VM_USE,						  /* that this node tells of */
 	LEADERS,						  /* the rest is the leader's */
 	STATUS = LEADERS, CLUSTER, BACKUP, RUNNING, NODES, HOSTS, VOLUMES, CHANNELS, ALL_VMS,
+	FAILURES,
 	RECORDS_N
 };
 
 static const char *const label_of[RECORDS_N] = {
 	[OPERATIONS] = "kind", [RUNNING] = "kind", [VMS] = "vm", [VM_USE] = "vm",
 	[OWN_NODE] = "node", [NODE_USE] = "node", [NODES] = "node", [HOSTS] = "node",
-	[VOLUMES] = "volume", [CHANNELS] = "channel",
+	[VOLUMES] = "volume", [CHANNELS] = "channel", [FAILURES] = "failure",
 };
 
 struct look {
@@ -42,6 +43,11 @@ static int vm_protected(const json_t *vm)
 static int vm_stalled(const json_t *vm)
 {
 	return field_is(vm, "seen_reason", "ioerror") || field_is(vm, "seen_reason", "nospace");
+}
+
+static int is_survived(const json_t *failure)
+{
+	return field_is(failure, "level", "ok");
 }
 
 static int has_room(const json_t *status)
@@ -137,6 +143,8 @@ static void read_answers(struct look *look, const json_t *answers)
 	json_object_update(sets[RUNNING], sets[OPERATIONS]);
 	json_array_foreach(json_object_get(answers, "channels"), i, item)
 		keep_named(sets[CHANNELS], item);
+	json_array_foreach(json_object_get(answers, "survives"), i, item)
+		json_object_set(sets[FAILURES], field_text(item, "failure"), item);
 	json_array_foreach(json_object_get(answers, "usage"), i, item)
 		if (!*field_text(item, "vm"))
 			json_object_set(sets[NODE_USE], look->node, item);

@@ -9,7 +9,10 @@
 
 #include <jansson.h>
 
-/* answers: the data of watch, usage, tally, fences and channels, by verb. The caller frees it. */
+/*
+ * answers: the data of watch, usage, tally, fences and channels, by verb, and on the leader that of
+ * survives. The caller frees the text.
+ */
 char *metrics_text(const json_t *answers);
 /* The text of a node whose daemon does not answer. */
 char *metrics_text_down(void);

@@ -141,6 +141,7 @@ bool client_may_get_parts(const json_t *request)
 	static const char *const verbs[] = {
 		"status", "nodes", "node", "vms", "vm", "reach", "snapshot-vms", "site-vms",
 		"volumes", "operations", "operation", "incidents", "jobs", "history", "balance",
+		"survives",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)

@@ -216,16 +216,22 @@ static void judge_maintenance(struct health_check *health_check, const json_t *s
 		health_found(health_check, STATUS_WARNING, "cluster", "%s", problem);
 }
 
-static void judge_list(struct health_check *health_check, const char *field, const char *kind)
+static void judge_list_as(struct health_check *health_check, enum status_exit level,
+			  const char *field, const char *kind)
 {
 	const json_t *item;
 	size_t i;
 
 	json_array_foreach(json_object_get(health_check->status, field), i, item) {
 		about(health_check, kind, field_text(item, "name"));
-		health_found(health_check, STATUS_WARNING, field_text(item, "name"), "%s",
+		health_found(health_check, level, field_text(item, "name"), "%s",
 			     field_text(item, "reason"));
 	}
+}
+
+static void judge_list(struct health_check *health_check, const char *field, const char *kind)
+{
+	judge_list_as(health_check, STATUS_WARNING, field, kind);
 }
 
 static void judge_cluster_backup(struct health_check *health_check, const json_t *status)
@@ -783,9 +789,12 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 	judge_list(health_check, "overdue_backups", "backup");
 	judge_list(health_check, "channel_problems", "channel");
 	judge_list(health_check, "uplink_problems", "uplink");
+	judge_list(health_check, "hardware_problems", "hardware");
+	judge_list_as(health_check, STATUS_CRITICAL, "lost_volumes", "volume-lost");
 	judge_list(health_check, "file_problems", "file");
 	judge_list(health_check, "rule_problems", "rule");
 	judge_list(health_check, "tuning_problems", "tuning");
+	judge_list(health_check, "late_vms", "back");
 	judge_list(health_check, "stuck", "stuck");
 	about(health_check, "cluster-backup", "");
 	judge_cluster_backup(health_check, status);

@@ -53,6 +53,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/stuck.h \
 	%D%/witness.def \
 	%D%/witness.h \
+	%D%/survive.def \
+	%D%/survive.h \
 	%D%/tuning.def \
 	%D%/tuning.h \
 	%D%/vm.def \

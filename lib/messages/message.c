@@ -24,6 +24,7 @@
 #include "messages/snapshot.h"
 #include "messages/soak.h"
 #include "messages/stuck.h"
+#include "messages/survive.h"
 #include "messages/tuning.h"
 #include "messages/vm.h"
 #include "messages/volume.h"

@@ -127,6 +127,7 @@ static const struct limit limits[] = {
 	{ "Hello", "pending", 0, 2, false },
 	{ "Incident", "tries", 0, 16, false },
 	{ "Incident", "vms", 0, 200, false },
+	{ "Forecast", "vms", 0, 200, false },
 	/* All of them together have to fit into the cluster's record, with what else is there. */
 	{ "Validation", "kinds", WIRE_NAME_MAX, 8, false },
 	{ "CheckResult", "check", WIRE_NAME_MAX, 0, false },

@@ -14,9 +14,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/control/read.h"
 #include "clusterd/core/core.h"
+#include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/state/feature.h"
 #include "wire/command.h"
 #include "wire/message.h"
@@ -57,6 +60,7 @@ struct fixture {
 	uint32_t nodes, vms;
 	uint32_t unplaced;		/* the last of the VMs are too large for any node */
 	bool is_idle;			/* only load is reported, and the balancer is on */
+	bool can_fail;			/* it has BMCs, racks, a volume and uplinks */
 	struct subject leader, joiner;	/* a joiner without a core is not there */
 	struct flight *flights;
 	size_t first, last, cap;
@@ -172,7 +176,7 @@ static void load_cluster(const struct fixture *fixture, struct core *core)
 	cluster.uuid = (char *)"12345678-9abc-4def-8123-456789abcdef";
 	cluster.voters = voters;
 	cluster.n_voters = ARRAY_SIZE(voters);
-	cluster.feature_level = fixture->is_idle ? FEATURE_ARBITER : 0;
+	cluster.feature_level = fixture->is_idle || fixture->can_fail ? FEATURE_ARBITER : 0;
 	load_record(core, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
 	mode.id = SET_BALANCE_MODE + 1;
 	mode.name = (char *)"balance.mode";
@@ -192,6 +196,12 @@ static uint64_t node_mib(const struct fixture *fixture)
 static void tell_facts(const struct fixture *fixture, Wire__NodeFacts *ret,
 		       struct buf *ret_machines)
 {
+	static char *volumes[] = { (char *)"shared" }, *bridges[] = { (char *)"br0" };
+
+	ret->volumes = ret->written_volumes = volumes;
+	ret->bridges = ret->linked_bridges = bridges;
+	ret->n_volumes = ret->n_written_volumes = fixture->can_fail;
+	ret->n_bridges = ret->n_linked_bridges = fixture->can_fail;
 	for (int type = 0; type < 120; type++)
 		buf_printf(ret_machines, "%spc-%s-%d.%d", type ? " " : "",
 			   type < 60 ? "i440fx" : "q35", type % 60 / 10 + 2, type % 10);
@@ -203,13 +213,37 @@ static void tell_facts(const struct fixture *fixture, Wire__NodeFacts *ret,
 	ret->cpu_features = (char *)"aes avx";
 }
 
+static void load_bmc_and_volume(struct core *core, const Wire__Node *node)
+{
+	Wire__FenceTarget target = WIRE__FENCE_TARGET__INIT, *targets = &target;
+	Wire__Volume volume = WIRE__VOLUME__INIT;
+	Wire__Fence fence = WIRE__FENCE__INIT;
+
+	target.node = (uint32_t)node->id;
+	target.tested_ms = 1;
+	fence.id = node->id;
+	fence.name = node->name;
+	fence.agent = (char *)"fence_ipmilan";
+	fence.targets = &targets;
+	fence.n_targets = 1;
+	load_record(core, WIRE__TABLE__TABLE_FENCE, fence.id, &fence.base);
+	volume.id = 1;
+	volume.name = (char *)"shared";
+	volume.driver = (char *)"dir";
+	volume.target = (char *)"/clusterstorage/shared";
+	volume.declared_shared = volume.fence_on_loss = true;
+	if (node->id == 1)
+		load_record(core, WIRE__TABLE__TABLE_VOLUME, volume.id, &volume.base);
+}
+
 static void load_node(const struct fixture *fixture, struct core *core, uint32_t id)
 {
 	_cleanup_(buf_free) struct buf machines = { 0 };
 	Wire__Node node = WIRE__NODE__INIT;
 	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
-	char name[16];
+	char name[16], rack[16];
 
+	snprintf(rack, sizeof(rack), "rack%" PRIu32, id % 8);
 	snprintf(name, sizeof(name), "n%" PRIu32, id);
 	node.id = id;
 	node.name = node.address = name;
@@ -220,6 +254,10 @@ static void load_node(const struct fixture *fixture, struct core *core, uint32_t
 	node.disk_id = DISK_ID + id;
 	tell_facts(fixture, &facts, &machines);
 	node.facts = &facts;
+	if (fixture->can_fail) {
+		node.failure_domain = rack;
+		load_bmc_and_volume(core, &node);
+	}
 	load_record(core, WIRE__TABLE__TABLE_NODE, id, &node.base);
 }
 
@@ -234,6 +272,7 @@ static void load_vm(const struct fixture *fixture, struct core *core, uint32_t n
 	Wire__Vm vm = WIRE__VM__INIT;
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
 	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
+	Wire__Nic nic = WIRE__NIC__INIT, *nics = &nic;
 	Wire__Holder holder = WIRE__HOLDER__INIT, *holders = &holder;
 	char name[32], label[32], uuid[40], source[80], xml[XML_BYTES + 1];
 
@@ -250,6 +289,10 @@ static void load_vm(const struct fixture *fixture, struct core *core, uint32_t n
 	essence.virt_type = (char *)"kvm";
 	essence.disks = &disks;
 	essence.n_disks = 1;
+	nic.kind = (char *)"bridge";
+	nic.source = (char *)"br0";
+	essence.nics = &nics;
+	essence.n_nics = fixture->can_fail;
 	essence.digest = 1;
 	holder.node = owner_of(fixture, number);
 	holder.incarnation = 1;
@@ -760,6 +803,39 @@ static void measure_snapshot(struct fixture *fixture)
 	       (double)fixture->joiner.total_ns / 1e6, (double)fixture->joiner.longest_ns / 1e6);
 }
 
+/* The daemon's time for all pages of one answer. */
+static void measure_reading(const struct fixture *fixture, const char *verb)
+{
+	struct outlook outlook = { 0 };
+	const struct read_source source = { fixture->leader.core, 1, .page_ms = 5,
+					    .outlook = &outlook };
+	json_auto_t *request = json_object();
+	uint64_t total_ns = 0, longest_ns = 0;
+	struct read_request *reading;
+	struct api_error refusal;
+	json_int_t back = 0;
+	bool is_last = false;
+
+	if (read_request_new(verb, request, &reading, &refusal) < 0)
+		abort();
+	while (!is_last) {
+		uint64_t ns = worked_ns();
+		json_auto_t *page = NULL;
+
+		if (read_request_page(reading, &source, &page, &is_last, &refusal) < 0)
+			abort();
+		ns = worked_ns() - ns;
+		total_ns += ns;
+		longest_ns = ns > longest_ns ? ns : longest_ns;
+		for (size_t i = 0; i < json_array_size(page); i++)
+			back += field_number(json_array_get(page, i), "back");
+	}
+	printf("    \"%s\": { \"ms\": %.0f, \"longest_page_ms\": %.0f, \"restarts\": %lld }", verb,
+	       (double)total_ns / 1e6, (double)longest_ns / 1e6, (long long)back);
+	read_request_free(reading);
+	outlook_free(&outlook);
+}
+
 static void measure(struct fixture fixture)
 {
 	double before_mib = rss_mib();
@@ -776,6 +852,11 @@ static void measure(struct fixture fixture)
 	tick(&fixture, 60000);
 	if (fixture.is_idle) {
 		measure_idle(&fixture);
+	} else if (fixture.can_fail) {
+		measure_reading(&fixture, "status");
+		printf(",\n");
+		measure_reading(&fixture, "survives");
+		printf("\n");
 	} else if (fixture.unplaced) {
 		measure_unplaced(&fixture, "load_report_us", true);
 		measure_unplaced(&fixture, "vm_report_us", false);
@@ -817,6 +898,7 @@ int main(void)
 		{ .nodes = 64, .vms = 8000 },
 		{ .nodes = 64, .vms = 8000, .unplaced = 1000 },
 		{ .nodes = 64, .vms = 8000, .is_idle = true },
+		{ .nodes = 64, .vms = 8000, .can_fail = true },
 	};
 
 	printf("[\n");

@@ -442,6 +442,15 @@ static void tell_carry(void)
 	ask("{'vm_remove': {'name': '" COPIES_VM "'}}");
 }
 
+static void choose_witness(void)
+{
+	ask("{'volume_add': {'volume': {'name': 'lun', 'driver': 'gfs2', 'target': "
+	    "'/clusterstorage/lun', 'wwid': 'naa.60014050000000000000000000000002'}}}");
+	pass(5000);
+	ask("{'volume_set': {'name': 'lun', 'changes': [{'key': 'witness', 'value': 'yes'}]}}");
+	pass(5000);
+}
+
 static void cancel_and_lose_job(void)
 {
 	_cleanup_(freep) char *cancel = NULL;
@@ -579,6 +588,8 @@ static void tell_story(void)
 	ask("{'balance_pause': {'for_s': 60, 'reason': 'a closing'}}");
 	ask("{'node_resume': {'name': 'n2'}}");
 	ask("{'balance_step': {'what': 'has-share', 'node': 2}}");
+	choose_witness();
+	ask("{'node_stranded': {'node': 2}}");
 }
 
 /* Kinds of commands that the story must have; two are written before there is a core. */

@@ -1232,6 +1232,7 @@ static void tell_volume(struct host *host)
 	host->makes = volume.access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT && host->key &&
 		      !host->works && make_disks(host, order, made, &volume.n_made);
 	volume.works |= host->makes;
+	volume.write_us = volume.access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT && !host->complaint;
 	volume.lun_mib = host->lun_mib;
 	volume.reason = (char *)(host->complaint ? host->complaint : "");
 	volume.asked = order->volume->grow;

@@ -250,6 +250,8 @@ const char *world_set_cluster(struct world *world, const char *name, const char 
 const char *world_set_node(struct world *world, const char *node, const char *key,
 			   const char *value);
 const char *world_raise_level(struct world *world, uint32_t level);
+/* A new world has tested its fence devices only if it has two nodes. */
+void world_test_fences(struct world *world);
 const char *world_accept(struct world *world, const char *vm, Wire__VmAccept__What what);
 const char *world_want(struct world *world, const char *vm, Wire__Vm__Wanted wanted);
 const char *world_stop_by_force(struct world *world, const char *vm);

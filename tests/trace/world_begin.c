@@ -75,7 +75,7 @@ static void add_fences(struct world *world)
 }
 
 /* Each from the other node, which is the one that may have to use it. */
-static void test_fences(struct world *world)
+void world_test_fences(struct world *world)
 {
 	for (unsigned n = 1; n <= world->nodes; n++) {
 		Wire__Command command = WIRE__COMMAND__INIT;
@@ -130,7 +130,7 @@ static struct world *begin(unsigned nodes, unsigned witness, bool keeps_ring)
 	world_settle(world, 10000);
 	add_fences(world);
 	if (nodes == 2)
-		test_fences(world);
+		world_test_fences(world);
 	add_volume(world);
 	world_settle(world, 10000);
 	world_story(world);

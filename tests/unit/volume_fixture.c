@@ -58,3 +58,12 @@ const Wire__Volume *volume_fixture_volume(struct world *world, unsigned node)
 {
 	return state_volume_named(core_state(world_core(world, node)), "data1");
 }
+
+void volume_fixture_put(struct world *world, const char *vm, unsigned node)
+{
+	world_settle(world, 5000);
+	if (world_runs(world, vm) != node)
+		world_move(world, vm, node, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 5000);
+	CU_ASSERT(world_has(world, vm, node));
+}

@@ -18,4 +18,7 @@ const char *volume_fixture_set(struct world *world, unsigned node, const char *k
 /* Its record, as that node knows it. */
 const Wire__Volume *volume_fixture_volume(struct world *world, unsigned node);
 
+/* Waits until the VM runs, and migrates it to that node if it is elsewhere. */
+void volume_fixture_put(struct world *world, const char *vm, unsigned node);
+
 #endif

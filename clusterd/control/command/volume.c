@@ -79,5 +79,7 @@ int command_check_volume_keys(struct command_builder *builder, const Wire__Volum
 			error = command_need_feature(builder, FEATURE_LVM_GROWTH);
 		else if (strcmp(set->changes[i]->key, "witness") == 0)
 			error = command_need_feature(builder, FEATURE_DISK_WITNESS);
+		else if (strcmp(set->changes[i]->key, "on_loss") == 0)
+			error = command_need_feature(builder, FEATURE_STRANDED);
 	return error;
 }

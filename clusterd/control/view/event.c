@@ -54,6 +54,47 @@ static json_t *view_incident_awaited(const struct view *view)
 		incident_awaits(view->source->state, view->whole->record, view->record));
 }
 
+static json_t *view_incident_outage(const struct view *view)
+{
+	const Wire__Incident *incident = view->whole->record;
+	const Wire__IncidentVm *row = view->record;
+
+	return view_number(row->ready_ms ? incident->notice_ms + row->ready_ms : 0);
+}
+
+/* The forecast for a silent BMC applies unless the first device that was tried gave the proof. */
+static bool was_dark(const struct view *view)
+{
+	const Wire__Incident *incident = view->whole->record;
+	const Wire__IncidentVm *row = view->record;
+
+	return row->free_ms && !(incident->n_tries && incident->tries[0]->off &&
+				 incident->tries[0]->device[0]);
+}
+
+static json_t *view_incident_forecast(const struct view *view)
+{
+	const Wire__VmForecast *forecast = ((const Wire__IncidentVm *)view->record)->forecast;
+
+	return view_number(!forecast ? 0 : was_dark(view) ? forecast->dark_ms : forecast->ms);
+}
+
+static json_t *view_incident_back(const struct view *view)
+{
+	const Wire__IncidentVm *hit = view->record;
+	const Wire__Vm *vm = state_vm(view->source->state, hit->vm);
+
+	return json_integer(vm ? vm->back_s : 0);
+}
+
+static json_t *view_incident_partial(const struct view *view)
+{
+	const Wire__VmForecast *forecast = ((const Wire__IncidentVm *)view->record)->forecast;
+
+	return json_boolean(forecast &&
+			    (was_dark(view) ? forecast->dark_partial : forecast->partial));
+}
+
 static const struct view_field try_fields[] = {
 	{ "device", TEXT, "the fence device; `\"\"`: an administrator's confirmation" },
 	{ "asked", BOOLEAN, "the device was only asked whether the node is off" },
@@ -75,6 +116,15 @@ static const struct view_field vm_fields[] = {
 	  "not proven" },
 	{ "up_ms", NUMBER,
 	  "time from the start of the incident until the VM ran again; 0: not yet" },
+	{ "ready_ms", NUMBER, "the same until its `ready` was met; 0: not yet, or not measured" },
+	{ "boots", BOOLEAN, "it has started, but its `ready` has not been met since" },
+	{ "outage_ms", NUMBER, "time from the failure until it was ready; 0: unknown",
+	  view_incident_outage },
+	{ "forecast_ms", NUMBER, "the same as it was forecast beforehand; 0: there was no forecast",
+	  view_incident_forecast },
+	{ "forecast_partial", BOOLEAN, "the forecast was only a lower bound",
+	  view_incident_partial },
+	{ "back_s", NUMBER, "the VM's present `back`; 0: none", view_incident_back },
 	{ "node", NUMBER, "the id of the node where it ran again; 0: none" },
 	{ "node_name", NODE_NAME, "its name", .from = "node" },
 	{ "awaited", BOOLEAN, "the VM should be running, but is not yet", view_incident_awaited },
@@ -91,6 +141,8 @@ static const struct view_field incident_fields[] = {
 	{ "node", NUMBER, "the id of the node" },
 	{ "name", TEXT, "the node's name at that time" },
 	{ "lost_ms", NUMBER, "when the incident started" },
+	{ "notice_ms", NUMBER,
+	  "how long before `lost_ms` the failure was, as computed from the timeouts; 0: unknown" },
 	{ "reason", TEXT, "what caused it" },
 	{ "why", TEXT, "the reason for the node's present state, while the incident is open",
 	  view_incident_why },

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "clusterd/control/drain_progress.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/feature.h"
@@ -225,6 +226,29 @@ static const struct view_field fault_fields[] = {
 static const struct view_table fault_table = { "Guest fault", &wire__guest_fault__descriptor,
 					       fault_fields };
 
+static const struct view_field hardware_fields[] = {
+	{ "part", TEXT, "`memory`, `disk`, `temperature` or `power`" },
+	{ "text", TEXT, "what is wrong with it" },
+	{ 0 },
+};
+static const struct view_table hardware_table = { "Hardware fault",
+						  &wire__hardware_fault__descriptor,
+						  hardware_fields };
+
+static json_t *view_node_degraded(const struct view *view)
+{
+	return json_boolean(node_is_degraded(view->record, NULL));
+}
+
+static const struct view_field stranded_fields[] = {
+	{ "volume", NUMBER, "the id of the volume that the node has lost" },
+	{ "op", NUMBER, "the operation that powers it off; 0: its other VMs are still leaving" },
+	{ "incarnation", NUMBER, "the node's incarnation at that time" },
+	{ 0 },
+};
+static const struct view_table stranded_table = { "Lost volume", &wire__stranded__descriptor,
+						  stranded_fields };
+
 static const struct view_field facts_fields[] = {
 	{ "memory_mib", NUMBER, "its memory, excluding huge pages" },
 	{ "pages_2m_mib", NUMBER, "its memory in huge pages of 2 MiB" },
@@ -238,6 +262,9 @@ static const struct view_field facts_fields[] = {
 	{ "no_libvirt", BOOLEAN, "libvirt is not installed, and has not run since the boot" },
 	{ "no_key", BOOLEAN, "the node has no key file, so it cannot decrypt secrets" },
 	{ "volumes", TEXTS, "the volumes whose directory exists on the node" },
+	{ "lost_volumes", TEXTS, "the `dir` volumes that are missing or hang there" },
+	{ "written_volumes", TEXTS, "the volumes with `on_loss=fence` to which it has written" },
+	{ "hardware", OBJECTS, "its failing parts, also ignored ones", .of = &hardware_table },
 	{ "bridges", TEXTS, "its bridges" },
 	{ "bridge_mtus", NUMBERS, "the MTU that each of `bridges` supports; 0: unknown" },
 	{ "vlan_bridges", TEXTS, "the bridges that filter VLANs" },
@@ -453,6 +480,11 @@ static const struct view_field node_fields[] = {
 	{ "leaving", TEXT, "who asked to remove it; it leaves as soon as it no longer votes" },
 	{ "gone", BOOLEAN, "it is gone for good, and another machine can replace it (`gone=yes`)" },
 	{ "replaced", BOOLEAN, "another machine has replaced it" },
+	{ "degraded", BOOLEAN, "its hardware is failing, so it takes VMs last",
+	  view_node_degraded },
+	{ "ignore_hardware", TEXTS, "the parts whose faults do not degrade it" },
+	{ "stranded", OBJECT, "its power-off for a lost volume (`on_loss=fence`); `null`: none",
+	  .of = &stranded_table },
 	{ "web", TEXT, "where browsers reach its Cockpit (`web`); `\"\"`: at the node's name" },
 	{ "held_back", TEXT, "for a lost node, why it is not fenced" },
 	{ "unprovable", TEXT,
@@ -579,7 +611,7 @@ static const struct view_field watched_fields[] = {
 	{ "id" }, { "name" }, { "state" }, { "state_text" }, { "why" }, { "since_ms" },
 	{ "current" }, { "member" }, { "ready" }, { "witness" }, { "voter" }, { "vms" },
 	{ "memory_used_mib" }, { "load" }, { "drained" }, { "drain" }, { "quarantine" },
-	{ "unprovable" }, { "validated_ms" }, { "address" }, { "web" },
+	{ "unprovable" }, { "validated_ms" }, { "address" }, { "web" }, { "degraded" },
 	{ "agent_ok", BOOLEAN, "libvirt responds, so the node can run VMs", view_node_agent_ok },
 	{ "memory_mib", NUMBER, "its memory, excluding huge pages", view_node_size },
 	{ "cpus", NUMBER, "the number of CPUs", view_node_cpus },

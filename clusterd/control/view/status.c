@@ -2,6 +2,8 @@
 /* The status: what operators see first, of everything something. */
 #include "config.h"
 
+#include "clusterd/control/node_faults.h"
+#include "clusterd/control/survives/outage_view.h"
 #include "clusterd/control/view/view.h"
 
 #include <string.h>
@@ -526,6 +528,13 @@ static const struct view_field status_fields[] = {
 	  view_channel_problems, &unprotected_table },
 	{ "uplink_problems", OBJECTS, "nodes on which a bridge used by VMs has no uplink",
 	  status_uplinks, &unprotected_table },
+	{ "hardware_problems", OBJECTS, "nodes that are degraded by failing hardware",
+	  node_faults_of_hardware, &unprotected_table },
+	{ "lost_volumes", OBJECTS,
+	  "NFS and directory volumes that a node has lost while its VMs need them, at most 20",
+	  node_faults_of_volumes, &unprotected_table },
+	{ "late_vms", OBJECTS, "VMs that would miss their `back` if their node failed, at most 20",
+	  outage_view_late_vms, &unprotected_table },
 	{ "file_problems", OBJECTS, "VMs for which a required file is missing, at most 20",
 	  vm_faults_of_files, &unprotected_table },
 	{ "rule_problems", OBJECTS,
@@ -579,6 +588,7 @@ static const struct view_field watched_fields[] = {
 	{ "stalled_disks" },
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
 	{ "file_problems" }, { "rule_problems" }, { "tuning_problems" }, { "stuck" },
+	{ "hardware_problems" }, { "lost_volumes" }, { "late_vms" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

@@ -63,6 +63,7 @@ struct view_table {
 			view_as_of                                                                 \
 	}
 
+extern const struct view_table view_survival;
 extern const struct view_table view_status_table, view_node, view_node_brief, view_vm, view_volume,
 	view_fence, view_setting, view_operation, view_progress, view_event, view_incident,
 	view_validation, view_answer, view_cpu, view_reach, view_peer, view_site_vm,

@@ -9,6 +9,7 @@
 #include "clusterd/control/live_migration.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
+#include "clusterd/control/survives/outage_view.h"
 #include "clusterd/control/view/backup.h"
 #include "clusterd/control/view/carry.h"
 #include "clusterd/control/view/guest.h"
@@ -171,6 +172,15 @@ static json_t *view_vm_warnings(const struct view *view)
 	view_site_warn(view->source, vm, list);
 	return list;
 }
+
+static const struct view_field start_times_fields[] = {
+	{ "start_ms", NUMBERS, "the times from its placement until QEMU ran, oldest first" },
+	{ "boot_ms", NUMBERS, "the times from then until its `ready` was met" },
+	{ "since_ms", NUMBER, "when the part that is being timed began; 0: none is" },
+	{ 0 },
+};
+static const struct view_table start_times_table = { "Start times", &wire__start_times__descriptor,
+						     start_times_fields };
 
 static json_t *view_vm_not_live(const struct view *view)
 {
@@ -565,6 +575,11 @@ static const struct view_field vm_fields[] = {
 	{ "no_balance", BOOLEAN, "the balancer does not migrate it (`balance=no`)" },
 	{ "no_protect_network", BOOLEAN,
 	  "it is not moved off a node whose bridge has no uplink (`protect_network=no`)" },
+	{ "back_s", NUMBER, "the longest outage that it should have (`back`); 0: no aim" },
+	{ "outage", OBJECT, "the forecast for the failure of its node; `null`: it is not protected",
+	  outage_view_of_vm, &view_vm_outage_table },
+	{ "start_times", OBJECT, "the durations of its last five starts; `null`: none was timed",
+	  .of = &start_times_table },
 	{ "max_cpu_wait", NUMBER,
 	  "the percentage of time that it may wait for a CPU; 0: `balance.wait_percent`" },
 	{ "max_memory_wait", NUMBER, "the same for memory; 0: `balance.memory_wait_percent`" },

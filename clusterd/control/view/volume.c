@@ -291,6 +291,7 @@ static const struct view_field volume_fields[] = {
 	  "its role as the disk witness: `in-force`, `suspended`, `ending`, `unneeded` with three "
 	  "voters, `recommended` if two nodes have none; else `\"\"`",
 	  view_volume_witness },
+	{ "fence_on_loss", BOOLEAN, "a node that alone loses it is powered off (`on_loss`)" },
 	{ "disk_format", TEXT, "the default for its new and imported disks: `qcow2` or `raw`",
 	  view_volume_disk_format },
 	{ "declared_shared", BOOLEAN, "an administrator has declared the directory to be shared" },

@@ -126,6 +126,7 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_number(order, "stop_timeout", vm->stop_timeout_s, "s");
 	add_number(order, "max_blackout", vm->max_blackout_ms, "ms");
 	add_number(order, "max_move", vm->max_move_s, "s");
+	add_number(order, "back", vm->back_s, "s");
 	add_number(order, "max_cpu_wait", vm->max_cpu_wait, "%");
 	add_number(order, "max_memory_wait", vm->max_memory_wait, "%");
 	add_nodes(state, order, "owners", vm->possible_owners, vm->n_possible_owners);

@@ -4,11 +4,13 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/arbiter.h"
+#include "messages/survive.h"
 
 static const uint64_t forgotten_ms = UINT64_C(30) * 86400 * 1000;
 
@@ -18,7 +20,9 @@ const char *comeback_distrust(const struct state *state, uint64_t clock_ms, cons
 	uint64_t left_ms = arbiter_left_ms(state, SET_BALANCE_PROBATION_S, node->well_ms, clock_ms);
 	char left[TEXT_QUANTITY_SIZE];
 
-	if (node->crashes > 1)
+	if (node_is_degraded(node, NULL))
+		snprintf(room, ARBITER_WHY_SIZE, MSG_HARDWARE_NO_TARGET, node->name);
+	else if (node->crashes > 1)
 		snprintf(room, ARBITER_WHY_SIZE, MSG_ARBITER_CRASHED_AGAIN, node->name,
 			 node->crashes, node->name);
 	else if (node->crashes && left_ms)

@@ -54,7 +54,7 @@ static void learn_sets(struct order *order)
 	const struct state *state = order->view->state;
 	struct projected_usage *projected = &order->projected;
 	size_t losses = state_setting_number(state, SET_PLACEMENT_LOSSES), most;
-	size_t nodes_n = (size_t)__builtin_popcountll(projected->taking);
+	size_t nodes_n = failover_count_units(projected->assignment, projected->taking);
 	bool all;
 
 	if (order->sets)

@@ -146,6 +146,7 @@ static void take_facts(struct apply *apply, Wire__Node *node, const Wire__NodeFa
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id,
 				 MSG_NODE_LIBVIRT_BACK);
 	}
+	apply_hardware_note(apply, node, facts);
 	record_message((ProtobufCMessage **)&node->facts, &facts->base);
 }
 
@@ -474,6 +475,8 @@ static bool node_change(struct apply *apply, Wire__Node *node, const Wire__Param
 		return apply_ring_set_gone(apply, node, change->value);
 	if (apply_has(apply, FEATURE_OUTSIDE) && strcmp(change->key, "web") == 0)
 		return set_web(apply, node, change->value);
+	if (apply_has(apply, FEATURE_HARDWARE) && strcmp(change->key, "ignore_hardware") == 0)
+		return apply_hardware_ignore(apply, node, change->value);
 	if (strcmp(change->key, "domain") == 0) {
 		record_text(&node->failure_domain, change->value);
 		return true;

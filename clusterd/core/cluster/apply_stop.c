@@ -11,19 +11,6 @@
 #include "messages/cluster.h"
 #include "wire/limits.h"
 
-static uint64_t nodes_up(const struct state *state)
-{
-	uint64_t up = 0;
-
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-
-		if (node->state == WIRE__NODE__STATE__UP)
-			up |= vm_phase_bit((uint32_t)node->id);
-	}
-	return up;
-}
-
 void apply_cluster_stop(struct apply *apply)
 {
 	Wire__Cluster *cluster = apply_edit_cluster(apply);

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
 #include "messages/message.h"
 #include "wire/message.h"
@@ -83,6 +84,9 @@ static void report_self(struct core *core, struct update *update)
 
 	if (executor->facts)
 		exec_volumes_there(core, executor->facts);
+	if (executor->facts && executor->ring_timing.notice_ms)
+		record_message((ProtobufCMessage **)&executor->facts->ring_timing,
+			       &executor->ring_timing.base);
 	if (!self || core->leave_ms || is_refused(core, self) ||
 	    facts_are_near(core, self, update))
 		return;

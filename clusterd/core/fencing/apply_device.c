@@ -170,6 +170,7 @@ static void forget_answers(Wire__FenceTarget *target)
 	target->wrong_ms = 0;
 	target->tested_ms = target->failed_ms = 0;
 	target->switched_ms = target->unswitched_ms = 0;
+	target->off_took_ms = 0;
 }
 
 /*

@@ -16,7 +16,10 @@
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record_messages.h"
+#include "clusterd/core/survive/apply_timing.h"
+#include "clusterd/core/volume/stranded.h"
 #include "messages/fence.h"
+#include "messages/survive.h"
 
 enum {
 	TOLD_MAX = 4,			/* reasons of a device that are remembered */
@@ -162,6 +165,17 @@ Wire__Operation *apply_fence_op(struct apply *apply, Wire__Operation__Kind kind,
 	return op;
 }
 
+static bool is_to_be_fenced(struct apply *apply, const Wire__Node *node,
+			    const Wire__FenceBegin *begin)
+{
+	if (begin->stranded)
+		return !begin->status_only && !begin->on &&
+		       stranded_is_ripe(apply->state, nodes_up(apply->state), node) &&
+		       !node->stranded->op;
+	return was_tried_out(node, begin) ||
+	       node_may_be_fenced(node, begin->status_only || begin->on);
+}
+
 void apply_fence_begin(struct apply *apply)
 {
 	const Wire__FenceBegin *begin = apply->command->fence_begin;
@@ -172,9 +186,7 @@ void apply_fence_begin(struct apply *apply)
 	Wire__Operation *op;
 
 	if (!node || !target || target->wrong_ms || begin->executor == begin->node ||
-	    !state_node(apply->state, begin->executor) ||
-	    (!was_tried_out(node, begin) &&
-	     !node_may_be_fenced(node, begin->status_only || begin->on)) ||
+	    !state_node(apply->state, begin->executor) || !is_to_be_fenced(apply, node, begin) ||
 	    node->incarnation != begin->incarnation || is_being_fenced(apply, begin->node)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_FENCE_NOT_NEEDED);
 		return;
@@ -205,6 +217,8 @@ void apply_fence_begin(struct apply *apply)
 	cluster_clock_begin(apply->state, apply->clock_ms, apply->index, apply->update);
 	/* Comes last: it replaces this record. */
 	not_held_back(apply, node);
+	if (begin->stranded)
+		apply_stranded_ordered(apply, begin->node, apply->op);
 }
 
 /* Power is back, or known to be off: what the devices say the next time is news again. */
@@ -336,7 +350,10 @@ static void no_proof(struct apply *apply, const Wire__Operation *op,
 	}
 	if (message_is(text, MSG_FENCE_ON))
 		text = MSG_FENCE_SAYS_ON;
-	if (record_fence_failure(apply, op, text))
+	if (stranded_owns(apply->state, op))
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, op->node,
+				 MSG_STRANDED_NOT_OFF, text);
+	else if (record_fence_failure(apply, op, text))
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, op->node, MSG_FENCE_NO_PROOF,
 				 node_name(apply->state, op->to), text);
 	else
@@ -609,6 +626,9 @@ void apply_fence_result(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_FENCE_OVER);
 		return;
 	}
+	if (result->off)
+		apply_timing_power_off(apply, record->device, record->node, result->marks,
+				       result->n_marks);
 	if (record->kind == WIRE__OPERATION__KIND__SWITCH_TEST) {
 		apply_power_test_told(apply, record);
 		return;
@@ -631,6 +651,8 @@ void apply_fence_result(struct apply *apply)
 		op->status_only |= message_is(result->text, MSG_FENCE_OFF);
 		apply_proof(apply, &(struct proof){ PROOF_DEVICE, op->node, result->text, op });
 	}
+	if (stranded_owns(apply->state, op))
+		apply_stranded_answered(apply, op->node);
 	record_free(op);
 }
 
@@ -668,6 +690,7 @@ void apply_went_alone(struct apply *apply)
 			 : went->device ? MSG_FENCE_REMOVED_DEVICE
 					: MSG_FENCE_ADMINISTRATOR);
 	apply_op_marks(apply, op->id, went->marks, went->n_marks);
+	apply_timing_power_off(apply, went->device, went->node, went->marks, went->n_marks);
 	apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__DONE, "%s", went->text);
 	if (node->state == WIRE__NODE__STATE__UP)
 		apply_incident_begin(apply, node, MSG_FENCE_LEFT_RING, went->missing_ms);

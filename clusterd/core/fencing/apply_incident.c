@@ -13,8 +13,10 @@
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record_messages.h"
+#include "clusterd/core/survive/apply_timing.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/fence.h"
+#include "messages/survive.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 #include "wire/utf8.h"
@@ -132,6 +134,7 @@ static Wire__Incident *incident_create(struct apply *apply, Wire__Incident__Kind
 		    (!volume || volume_has_disk_of(volume, vm)))
 			incident_add_vm(incident, vm);
 	}
+	apply_timing_keep_forecast(apply, incident);
 	return incident;
 }
 
@@ -146,9 +149,21 @@ static void incident_store_new(struct apply *apply, Wire__Incident *incident)
 			    apply->update);
 }
 
+/* When a node that was powered off for it lost its volume, by the cluster's clock; else 0. */
+static uint64_t stranded_since_ms(const struct apply *apply, const Wire__Node *node)
+{
+	const Wire__Incident *loss = NULL;
+
+	if (node->stranded && node->stranded->op)
+		loss = incident_open(apply->state, (uint32_t)node->id,
+				     WIRE__INCIDENT__KIND__STORAGE_LOST, node->stranded->volume);
+	return loss ? loss->clock_ms : 0;
+}
+
 void apply_incident_begin(struct apply *apply, const Wire__Node *node, const char *reason,
 			  uint64_t missing_ms)
 {
+	uint64_t stranded_ms = stranded_since_ms(apply, node);
 	Wire__Incident *incident;
 
 	/*
@@ -158,8 +173,11 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 	if (node->rehearsal ||
 	    incident_open(apply->state, (uint32_t)node->id, WIRE__INCIDENT__KIND__LOST, 0))
 		return;
+	apply_stranded_gone(apply, node);
 	apply_incident_end(apply, (uint32_t)node->id, WIRE__INCIDENT__END__WENT_ON, reason);
 	incident = incident_create(apply, WIRE__INCIDENT__KIND__LOST, node, NULL, missing_ms);
+	if (stranded_ms && stranded_ms < incident->clock_ms)
+		incident->notice_ms += incident->clock_ms - stranded_ms;
 	record_text(&incident->reason, reason);
 	/* The record still has the node's state before it was lost. */
 	incident->excused = disarm_left_ms(apply->state, apply->clock_ms) != 0 ||
@@ -195,7 +213,7 @@ void apply_incident_storage(struct apply *apply, const Wire__Node *node, const W
 		return;
 	incident = incident_create(apply, WIRE__INCIDENT__KIND__STORAGE_LOST, node, volume,
 				   missing_ms);
-	incident->cut_ms = incident_age_ms(apply, incident);
+	incident->cut_ms = volume->wwid[0] ? incident_age_ms(apply, incident) : 0;
 	record_textf(&incident->reason, MSG_INCIDENT_NO_VOLUME, volume->name);
 	incident_store_new(apply, incident);
 }
@@ -323,7 +341,7 @@ static Wire__IncidentVm *row_of(const Wire__Incident *incident, uint64_t vm)
 	return NULL;
 }
 
-void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node)
+void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node, bool boots)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_INCIDENT); i++) {
 		const Wire__Incident *record =
@@ -337,8 +355,31 @@ void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node)
 		row = row_of(incident, vm);
 		row->node = node;
 		row->up_ms = incident_age_ms(apply, incident);
+		if (apply_has(apply, FEATURE_OUTAGES)) {
+			row->boots = boots;
+			row->ready_ms = boots ? 0 : row->up_ms;
+		}
 		close_incident(apply, incident);
 		apply_unrest_prolong(apply);
+	}
+}
+
+void apply_incident_ready(struct apply *apply, uint64_t vm, bool is_timed)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_INCIDENT); i++) {
+		const Wire__Incident *record =
+			state_at(apply->state, WIRE__TABLE__TABLE_INCIDENT, i);
+		Wire__Incident *incident;
+		size_t at = 0;
+
+		while (at < record->n_vms && !(record->vms[at]->vm == vm && record->vms[at]->boots))
+			at++;
+		if (at == record->n_vms)
+			continue;
+		incident = record_copy(&record->base);
+		incident->vms[at]->boots = false;
+		incident->vms[at]->ready_ms = is_timed ? incident_age_ms(apply, incident) : 0;
+		close_incident(apply, incident);
 	}
 }
 
@@ -466,6 +507,18 @@ void apply_incident_volume(struct apply *apply, const Wire__Volume *volume, bool
 		else if (is_reached(volume, record->node))
 			end_one(apply, record, WIRE__INCIDENT__END__RETURNED, "");
 	}
+}
+
+void apply_incident_storage_end(struct apply *apply, uint32_t node, uint64_t id)
+{
+	const Wire__Volume *volume = state_get(apply->state, WIRE__TABLE__TABLE_VOLUME, id);
+	const Wire__Incident *record =
+		incident_open(apply->state, node, WIRE__INCIDENT__KIND__STORAGE_LOST, id);
+
+	if (record && volume && volume_is_reached(apply->state, volume, node))
+		end_one(apply, record, WIRE__INCIDENT__END__RETURNED, "");
+	else if (record)
+		end_one(apply, record, WIRE__INCIDENT__END__REMOVED, MSG_STRANDED_CALLED_OFF);
 }
 
 void apply_incidents_void(struct apply *apply)

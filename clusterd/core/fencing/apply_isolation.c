@@ -116,3 +116,22 @@ void apply_node_pulse(struct apply *apply)
 		apply_isolation_note(apply, node);
 	record_free(node);
 }
+
+static size_t count_vms(const struct state *state, uint32_t node)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		n += !vm->unmanaged && vm->owner == node && vm_holds(vm, node);
+	}
+	return n;
+}
+
+bool isolation_yields(const struct state *state, uint32_t node, uint32_t other)
+{
+	size_t here = count_vms(state, node), there = count_vms(state, other);
+
+	return here < there || (here == there && node > other);
+}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/fencing/disarm.h"
@@ -15,10 +16,12 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/resize.h"
+#include "clusterd/core/witness/disk_witness.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
 #include "messages/maintain.h"
 #include "messages/soak.h"
+#include "messages/witness.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 #include "wire/soak.h"
@@ -167,6 +170,23 @@ static bool other_node_allows_test(struct apply *apply, const Wire__Node *other)
 	return false;
 }
 
+static bool both_could_win_witness(struct apply *apply)
+{
+	const Wire__Volume *witness = witness_in_force(apply->state);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	for (size_t i = 0; witness && i < state_cluster(apply->state)->n_voters; i++) {
+		uint32_t voter = state_cluster(apply->state)->voters[i];
+
+		if (witness_is_reached(apply->state, witness, voter, &why))
+			continue;
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_WITNESS_ONE_SIDED,
+			     node_name(apply->state, voter), witness->name, buf_str(&why));
+		return false;
+	}
+	return true;
+}
+
 /* The quorum outlasts the test, whichever node goes off, unless that is the only voter. */
 static bool others_are_well(struct apply *apply, const Wire__Node *node)
 {
@@ -176,7 +196,7 @@ static bool others_are_well(struct apply *apply, const Wire__Node *node)
 			return false;
 	if (state_cluster(apply->state)->n_voters > 1 ||
 	    !state_voter(apply->state, (uint32_t)node->id))
-		return true;
+		return both_could_win_witness(apply);
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_ONLY_VOTER,
 		     node->name);
 	return false;

@@ -11,7 +11,9 @@
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/fencing/wrong_node.h"
+#include "clusterd/core/volume/stranded.h"
 #include "messages/fence.h"
+#include "messages/survive.h"
 #include "wire/message.h"
 
 enum {
@@ -286,6 +288,11 @@ static const char *reason_not_to(const struct core *core, const Wire__Operation 
 		return reason_not_to_try(core, op);
 	if (op->kind != WIRE__OPERATION__KIND__FENCE)
 		return NULL;
+	if (stranded_owns(core->state, op))
+		return core_clock_ms(core) < op->clock_ms + CORE_FENCE_ANSWER_MS &&
+				       stranded_is_ripe(core->state, core->standing.ring, node)
+			       ? NULL
+			       : MSG_STRANDED_STALE;
 	if (core_in_ring(core, op->node))
 		return MSG_FENCE_CAME_BACK;
 	if (!node || node->incarnation != op->incarnation ||
@@ -379,7 +386,11 @@ void exec_fence_renewed(const struct core *core, struct fence_task *task,
 static void run_fence(struct core *core, const Wire__Operation *op, struct update *update)
 {
 	struct fence_task *task = idmap_get(&core->executor->fences, op->id);
+	bool is_stranded = stranded_owns(core->state, op);
 
+	/* The verdict that the node is lost will end the operation. */
+	if (is_stranded && !core_in_ring(core, op->node))
+		return;
 	if (task)
 		renew_test_answer(core, task, op, update);
 	if (task && task->renewal && core->now_ms >= task->over_ms + CORE_FENCE_ANSWER_MS)
@@ -400,7 +411,7 @@ static void run_fence(struct core *core, const Wire__Operation *op, struct updat
 	task->members = core->standing.members;
 	task->closed_ms = 0;
 	if (!task->over && op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
-	    core_in_ring(core, op->node))
+	    !is_stranded && core_in_ring(core, op->node))
 		fence_spare_node(core, task, update);
 	if (task->over) {
 		update_wake(update, task->over_ms + CORE_FENCE_ANSWER_MS);
@@ -474,10 +485,26 @@ void exec_end_fences(struct core *core, struct update *update)
 	}
 }
 
+/* A stranded node that reads of its own power-off is the proof that its device is wrong. */
+static void deny_being_off(struct core *core, struct update *update)
+{
+	Wire__NodeStranded body = WIRE__NODE_STRANDED__INIT;
+	const Wire__Node *self = core_self(core);
+
+	if (!self || !stranded_is_leaving(self) || !self->stranded->reported_off ||
+	    core_said_lately(core, &core->executor->denied_ms, &core->executor->denied_epoch,
+			     RENEW_MS, update))
+		return;
+	body.node = core->node;
+	body.runs_on = true;
+	core_propose_body(core, &body.base, update);
+}
+
 void exec_run_fences(struct core *core, struct update *update)
 {
 	if (!reconcile_queue_begin(core, RECONCILER_FENCES, update))
 		return;
+	deny_being_off(core, update);
 	forget_fences(core, update);
 	for (size_t i = 0; i < state_running_count(core->state); i++) {
 		const Wire__Operation *op = state_running_at(core->state, i);

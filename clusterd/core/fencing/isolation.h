@@ -37,4 +37,7 @@ uint64_t isolation_grace_ms(const struct state *state, const Wire__Node *node);
 /* The rest of that grace, when the cluster's clock is clock_ms. */
 uint64_t isolation_left_ms(const struct state *state, const Wire__Node *node, uint64_t clock_ms);
 
+/* Whether one of two voters lets the other act first, if both live and do not see each other. */
+bool isolation_yields(const struct state *state, uint32_t node, uint32_t other);
+
 #endif

@@ -18,7 +18,9 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
+#include "clusterd/core/volume/stranded.h"
 #include "messages/fence.h"
+#include "messages/survive.h"
 #include "wire/limits.h"
 #include "wire/utf8.h"
 
@@ -385,7 +387,7 @@ void leader_fence(struct core *core, const Wire__Node *node, struct watched_node
 
 static bool awaits_executor(const struct core *core, const Wire__Operation *op)
 {
-	return op->kind == WIRE__OPERATION__KIND__FENCE_TEST ||
+	return op->kind == WIRE__OPERATION__KIND__FENCE_TEST || stranded_owns(core->state, op) ||
 	       op->kind == WIRE__OPERATION__KIND__POWER_ON || power_test_is_asked(core->state, op);
 }
 
@@ -396,6 +398,8 @@ static const char *executor_gone_reason(const Wire__Operation *op)
 		return MSG_FENCE_TEST_EXECUTOR_GONE;
 	case WIRE__OPERATION__KIND__SWITCH_TEST:
 		return MSG_POWER_TEST_UNHEARD;
+	case WIRE__OPERATION__KIND__FENCE:
+		return MSG_STRANDED_UNHEARD;
 	default:
 		return MSG_FENCE_ON_EXECUTOR_GONE;
 	}

@@ -27,8 +27,13 @@ static bool was_ordered(const Wire__Incident *incident, const char *device)
 /* The device that proved its death by cutting its power; NULL: none did. */
 static const Wire__Fence *device_of(const struct core *core, const Wire__Incident *incident)
 {
+	const Wire__Stranded *stranded = state_node(core->state, incident->node)->stranded;
+	bool was_stranded =
+		stranded && stranded->op && stranded->incarnation == incident->incarnation;
+
 	for (size_t i = 0; i < incident->n_tries; i++)
-		if (incident->tries[i]->off && was_ordered(incident, incident->tries[i]->device))
+		if (incident->tries[i]->off &&
+		    (was_stranded || was_ordered(incident, incident->tries[i]->device)))
 			return state_fence_named(core->state, incident->tries[i]->device);
 	return NULL;
 }

@@ -11,6 +11,7 @@
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/leader_private.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/survive/forecast.h"
 #include "clusterd/core/vm/uplink.h"
 #include "messages/fence.h"
 #include "messages/witness.h"
@@ -171,7 +172,9 @@ static void propose_went_alone(struct core *core, struct update *update)
 		   core->now_ms < proof->at_ms + CORE_FENCE_ANSWER_MS;
 	command.body_case = WIRE__COMMAND__BODY_WENT_ALONE;
 	command.went_alone = &went;
+	went.forecast = forecast_incident(core, node, NULL);
 	core_propose(core, &command, update);
+	wire_free(went.forecast);
 }
 
 /* ------------------------------------------------------------------ calls */
@@ -210,24 +213,9 @@ static const Wire__Fence *next_device(const struct core *core, uint32_t other,
 	return n ? sorted[attempts % n] : NULL;
 }
 
-static size_t count_vms(const struct state *state, uint32_t node)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
-		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-
-		n += !vm->unmanaged && vm->owner == node && vm_holds(vm, node);
-	}
-	return n;
-}
-
-/* If both nodes live and only do not see each other, the other one may fence first. */
 static bool is_second(const struct core *core, uint32_t other)
 {
-	size_t here = count_vms(core->state, core->node), there = count_vms(core->state, other);
-
-	return here < there || (here == there && core->node > other);
+	return isolation_yields(core->state, core->node, other);
 }
 
 /* The end of the other's grace, if it is seen to write. */
@@ -380,7 +368,8 @@ static void begin_call(struct core *core, struct update *update)
 
 /*
  * An administrator says that the other is off. Nothing of the log says so yet, for no epoch is
- * open: that comes first, and then the same confirmation is committed in it.
+ * open: that comes first, and then the same confirmation is committed in it. The word does not
+ * replace a disk witness; it only ends the wait before the race.
  */
 bool two_node_fence_vouch(struct core *core, uint32_t other, const char *who, struct update *update)
 {
@@ -388,9 +377,14 @@ bool two_node_fence_vouch(struct core *core, uint32_t other, const char *who, st
 	char text[WIRE_STRING_MAX + 64];
 
 	if (two_node->other != other || (two_node->proof.node && !two_node->proof.doubted) ||
-	    core->standing.open || !core->standing.entitled || is_member(core, other) ||
-	    core_in_ring(core, other) || two_node->is_beating || core->digests.disputed ||
-	    core->leave_ms || !contest_needs(core).has_disk || !contest_needs(core).power)
+	    core->standing.open || is_member(core, other) || core_in_ring(core, other) ||
+	    two_node->is_beating || core->digests.disputed || core->leave_ms)
+		return false;
+	if (!contest_needs(core).has_disk && core->now_ms >= two_node->urged_ms) {
+		two_node->urged_ms = core->now_ms + WITNESS_RACE_MS;
+		update_wake(update, core->now_ms + 1);
+	}
+	if (!core->standing.entitled || !contest_needs(core).has_disk || !contest_needs(core).power)
 		return false;
 	drop_call(two_node, update);
 	forget_proof(two_node);
@@ -426,6 +420,12 @@ static bool lacks_uplink(const struct core *core)
 	return false;
 }
 
+/* A race takes the LUN from guests that run on while their node restarts its services. */
+static uint64_t guests_spared_until_ms(const struct core *core)
+{
+	return node_may_hold_managed(core->state, core->two_node.other) ? spared_until_ms(core) : 0;
+}
+
 /*
  * Unlike two power-offs, two races at once do no harm. So a node gives way only to one that is seen
  * to live, and loses no time after a pulled cord.
@@ -434,10 +434,11 @@ static struct contest_start plan_contest(const struct core *core)
 {
 	const struct two_node_fence *two_node = &core->two_node;
 	const uint64_t times[] = { two_node->since_ms, two_node->armed_ms, two_node->ring_ms,
-				   isolated_until_ms(core), booting_until_ms(core) };
+				   isolated_until_ms(core), booting_until_ms(core),
+				   guests_spared_until_ms(core) };
 	struct contest_start start = { two_node->other, two_node->since_ms };
 
-	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(times) && core->now_ms >= two_node->urged_ms; i++)
 		if (times[i] > start.begin_ms)
 			start.begin_ms = times[i];
 	if (two_node->is_beating)
@@ -539,10 +540,12 @@ static void say_contest(const struct core *core, uint64_t id, const char *other,
 	if (contest_say_failure(core, id, core->two_node.other, text))
 		return;
 	if (core_disarmed_ms(core))
-		buf_printf(text, MSG_WITNESS_DISARMED, volume->name);
+		buf_printf(text, MSG_WITNESS_DISARMED, volume->name, other);
 	else if (core->now_ms < booting_until_ms(core))
 		buf_printf(text, MSG_WITNESS_BOOTING, other,
 			   state_setting_number(core->state, SET_NODE_JOIN_GRACE_S), volume->name);
+	else if (guests_spared_until_ms(core))
+		buf_printf(text, MSG_WITNESS_SPARES, volume->name, other);
 	else
 		buf_printf(text, MSG_WITNESS_WAITS, volume->name);
 }
@@ -600,7 +603,7 @@ static void note_missing(struct core *core)
 	    (two_node->other && is_member(core, two_node->other))) {
 		two_node->other = 0;
 		two_node->attempts = 0;
-		two_node->retry_ms = 0;
+		two_node->retry_ms = two_node->urged_ms = 0;
 		two_node->failed[0] = '\0';
 		two_node->is_beating = two_node->in_ring = false;
 		two_node->beat_ms = two_node->ring_ms = two_node->told = two_node->hit = 0;
@@ -647,16 +650,15 @@ static void note_armed(struct core *core)
 		two_node->armed_ms = core->now_ms + left_ms;
 }
 
-/* May this node act against the other on its own account? */
-static bool may_act_alone(const struct core *core, struct update *update)
+/* May this node act against the other on its own account, unless the cluster is disarmed? */
+static bool may_act_alone(const struct core *core, const struct update *update)
 {
 	const struct two_node_fence *two_node = &core->two_node;
 
 	return two_node->other && !core->standing.open &&
 	       !is_member(core, two_node->other) && !core_in_ring(core, two_node->other) &&
 	       state_node(core->state, core->node) && state_node(core->state, two_node->other) &&
-	       !core->digests.disputed && !core->leave_ms && update->leave == LEAVE_NO &&
-	       !core_is_disarmed(core, update);
+	       !core->digests.disputed && !core->leave_ms && update->leave == LEAVE_NO;
 }
 
 void two_node_fence_run(struct core *core, struct update *update)
@@ -676,8 +678,10 @@ void two_node_fence_run(struct core *core, struct update *update)
 	note_armed(core);
 	if (two_node->other || core->standing.emptied)
 		needs = contest_needs(core);
-	may_act = may_act_alone(core, update);
-	run_contest(core, &needs, may_act, update);
+	may_act = may_act_alone(core, update) && !core_is_disarmed(core, update);
+	run_contest(core, &needs,
+		    may_act || (may_act_alone(core, update) && core->now_ms < two_node->urged_ms),
+		    update);
 	if (!may_act || !core->standing.entitled || !needs.power || !needs.has_disk) {
 		drop_call(two_node, update);
 	} else {

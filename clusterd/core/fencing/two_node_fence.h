@@ -75,6 +75,7 @@ struct two_node_fence {
 	uint64_t since_ms;		/* since when */
 	struct cluster_clock clock;     /* counts from what is on record, in no epoch either */
 	uint64_t armed_ms;		/* the end of the last disarm (disarm.h); 0 = none */
+	uint64_t urged_ms;		/* until then, confirm-dead lets it race for the witness */
 	uint64_t closed_ms;		/* since when no epoch is open; 0 = one is */
 	bool is_beating, in_ring;	/* the other is seen to write its heartbeat; its corosync */
 	uint64_t beat_ms, ring_ms;	/* until when; 0 = never, since it is missing */

@@ -58,6 +58,7 @@ static const char *affected_vm_name(const Wire__Command *command)
 /* The effect of dead nodes after the request. */
 struct loss {
 	unsigned losses;		/* how many die at once; 0: that is no question here */
+	bool by_domain;			/* they are failure domains */
 	bool open;			/* VMs would have no place … */
 	bool worse;			/* … and more of them than before; the first such case: */
 	struct failover_set set;
@@ -120,10 +121,13 @@ static size_t look_at_sets(const struct state *state, struct projected_usage *pr
 	if (strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") == 0 || losses == 0 ||
 	    (unsigned)__builtin_popcountll(projected->taking) <= losses)
 		return 0;
+	if (losses > failover_count_units(projected->assignment, projected->alive))
+		losses = failover_count_units(projected->assignment, projected->alive);
 	n = failover_check_sets(projected->assignment, projected->alive, losses, node, sets,
 				SETS_MAX, &all);
 	looked = failover_check_look(projected->assignment, sets, n, EFFORT);
 	ret->losses = losses;
+	ret->by_domain = projected->layout.cluster.fails_by_domain;
 	ret->proven = all && looked == n;
 	ret->open = count_unplaced(sets, looked);
 	return looked;
@@ -203,7 +207,10 @@ static void say_loss(const struct state *state, const Wire__Command *command,
 			   node_name(state, plan_lowest(left)));
 	buf_printf(&text,
 		   " failed%s, %s would have nowhere to restart",
-		   loss->losses > 1 ? " at once" : "",
+		   projected->layout.cluster.fails_by_domain && (nodes & (nodes - 1))
+			   ? " at once (placement.failure_unit=domain)"
+		   : loss->losses > 1 ? " at once"
+				      : "",
 		   vm_name(state, command, loss->vm));
 	if (loss->set.unplaced > 1)
 		buf_printf(&text, ", nor would %zu other VM%s", loss->set.unplaced - 1,
@@ -323,7 +330,7 @@ static void say_node(const struct state *state, struct projected_usage *after, c
 			 node_name(state, node));
 	else
 		add_part(text, "%s would start on %s", vm->name, node_name(state, node));
-	if (best == node)
+	if (best == node && reason != PLAN_IS_HEALTHY)
 		buf_append_str(text, reason == PLAN_IS_PREFERRED ? ", which it prefers" :
 								   ", the least full node");
 	buf_printf(text, " (%" PRId64 " %% full with it)", fullness * 100 >> 20);
@@ -385,7 +392,8 @@ static void say_cover(const struct loss *loss, struct buf *text)
 	if (loss->losses && !loss->worse && loss->open)
 		add_part(text, "the cluster already lacks the capacity to restart all VMs if %s: "
 			 "see clusterctl plan admission %u",
-			 loss->losses > 1 ? "nodes fail" : "a node fails", loss->losses);
+			 loss->losses > 1 || loss->by_domain ? "nodes fail" : "a node fails",
+			 loss->losses);
 }
 
 /* The record of a command that does no more than change it; else NULL. */

@@ -30,7 +30,8 @@ struct trial {
 	const struct state *state;
 	struct projected_usage *projected;
 	const char *new_name;
-	uint32_t *lost;
+	uint32_t *lost;			/* positions of the VMs that leave the dead nodes */
+	size_t lost_n;
 	uint64_t nodes;
 	struct assignment_try trying;
 	struct plan plan;
@@ -39,18 +40,14 @@ struct trial {
 static void trial_begin(struct trial *trial, uint64_t dead)
 {
 	struct assignment *assignment = trial->projected->assignment;
-	size_t all = assignment->of->vms_n, n = 0, wanted = 0;
+	size_t n = trial->lost_n, wanted = 0;
 
-	trial->lost = mem_new_array(uint32_t, all);
-	for (uint32_t v = 0; v < all; v++) {
-		uint64_t on = assignment->on[v];
+	for (size_t i = 0; i < n; i++) {
+		uint32_t v = trial->lost[i];
 
-		if (!on || (on & ~dead))
+		if (!(assignment->of->vms[v].starts & assignment->nodes & ~assignment->on[v]))
 			continue;
-		trial->lost[n++] = v;
-		if (!(assignment->of->vms[v].starts & assignment->nodes & ~on))
-			continue;
-		trial->lost[n - 1] = trial->lost[wanted];
+		trial->lost[i] = trial->lost[wanted];
 		trial->lost[wanted++] = v;
 	}
 	trial->nodes = assignment->nodes;
@@ -133,9 +130,60 @@ void outlook_explain(const struct state *state, struct projected_usage *projecte
 		     uint32_t vm, const char *new_name, struct outlook_cause *ret)
 {
 	struct trial trial = { state, projected, new_name };
+	const struct assignment *assignment = projected->assignment;
 
+	trial.lost = mem_new_array(uint32_t, assignment->of->vms_n);
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
+		if (assignment->on[v] && !(assignment->on[v] & ~dead))
+			trial.lost[trial.lost_n++] = v;
 	trial_begin(&trial, dead);
 	trial_explain(&trial, vm, ret);
+	trial_end(&trial);
+}
+
+size_t outlook_find_hit(const struct state *state, const struct projected_usage *projected,
+			const struct failure *failure, struct fate **ret_fates)
+{
+	const struct assignment *assignment = projected->assignment;
+	struct fate *fates = NULL;
+	size_t n = 0;
+
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++) {
+		uint64_t on = assignment->on[v];
+		const Wire__Vm *vm;
+
+		if (!on || (on & ~failure->nodes))
+			continue;
+		vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
+		if (!failure_hits(failure, vm))
+			continue;
+		if (!(n & (n - 1)))
+			fates = mem_resize(fates, 2 * n + 1, sizeof(*fates));
+		fates[n++] = (struct fate){ vm, plan_lowest(on) };
+	}
+	*ret_fates = fates;
+	return n;
+}
+
+void outlook_place(const struct state *state, struct projected_usage *projected,
+		   const struct failure *failure, struct fate *fates, size_t n, const bool *stays,
+		   struct outlook_cause *causes)
+{
+	struct trial trial = { state, projected, "", mem_new_array(uint32_t, n) };
+
+	for (size_t i = 0; i < n; i++)
+		if (!stays || !stays[i])
+			trial.lost[trial.lost_n++] =
+				node_usage_at(&projected->layout, fates[i].vm->id);
+	trial_begin(&trial, failure->nodes);
+	for (size_t i = 0; i < n; i++) {
+		uint32_t at = node_usage_at(&projected->layout, fates[i].vm->id);
+		uint64_t on = projected->assignment->on[at] & ~failure->nodes;
+
+		fates[i].to = on ? plan_lowest(on) : 0;
+		if (!on && causes && !(stays && stays[i]))
+			trial_explain(&trial, at, &causes[i]);
+	}
 	trial_end(&trial);
 }
 
@@ -150,6 +198,7 @@ static void kept_cause_free(void *cause)
 void outlook_free(struct outlook *outlook)
 {
 	idmap_free(&outlook->causes, kept_cause_free);
+	free(outlook->outages);
 	*outlook = (struct outlook){ 0 };
 }
 
@@ -163,6 +212,36 @@ static bool is_fresh(const struct outlook *outlook, const struct state *state, u
 		(state_count(state, WIRE__TABLE__TABLE_VM) >= MANY_VMS && age_ms < MANY_FRESH_MS));
 }
 
+static void keep_longer_outage(struct outlook_outage *kept, enum failure_kind kind,
+			       const struct fate *fate)
+{
+	if (fate->to &&
+	    (!kept->comes_back || outage_total(&fate->outage).ms > outage_total(&kept->times).ms))
+		*kept = (struct outlook_outage){ fate->vm->id, true, kind, fate->outage };
+}
+
+static void look_at_death(struct outlook *outlook, const struct state *state,
+			  struct projected_usage *now, uint64_t node)
+{
+	struct failure failure = { FAILURE_NODE, node };
+	_cleanup_(freep) struct fate *fates = NULL;
+	size_t n = outlook_find_hit(state, now, &failure, &fates);
+	_cleanup_(freep) struct outlook_cause *causes = mem_new_array(struct outlook_cause, n);
+
+	outlook_place(state, now, &failure, fates, n, NULL, causes);
+	for (size_t i = 0; i < n; i++)
+		if (causes[i].nodes || causes[i].lacking)
+			idmap_put(&outlook->causes, fates[i].vm->id,
+				  mem_dup(&causes[i], sizeof(*causes)));
+	for (; failure.kind <= FAILURE_POWER; failure.kind++) {
+		outage_forecast(state, &failure, fates, n);
+		for (size_t i = 0; i < n; i++)
+			keep_longer_outage(
+				&outlook->outages[node_usage_at(&now->layout, fates[i].vm->id)],
+				failure.kind, &fates[i]);
+	}
+}
+
 void outlook_refresh(struct outlook *outlook, const struct state *state, const struct loads *loads,
 		     uint64_t ready, uint64_t index, uint64_t now_ms)
 {
@@ -174,23 +253,33 @@ void outlook_refresh(struct outlook *outlook, const struct state *state, const s
 	*outlook = (struct outlook){ .index = index, .ready = ready, .made_ms = now_ms,
 				     .is_made = true };
 	projected_make(state, loads, ready, &now);
-	for (uint64_t left = now.alive; left; left &= left - 1) {
-		struct trial trial = { state, &now, "" };
-
-		trial_begin(&trial, left & -left);
-		for (size_t i = 0; i < trial.plan.unplaced_n; i++) {
-			struct outlook_cause *cause = mem_new(struct outlook_cause);
-
-			trial_explain(&trial, trial.plan.unplaced[i], cause);
-			idmap_put(&outlook->causes, now.layout.vms[trial.plan.unplaced[i]].vm,
-				  cause);
-		}
-		trial_end(&trial);
-	}
+	outlook->outages_n = now.layout.cluster.vms_n;
+	outlook->outages = mem_new_array(struct outlook_outage, outlook->outages_n);
+	for (size_t i = 0; i < outlook->outages_n; i++)
+		outlook->outages[i].vm = now.layout.vms[i].vm;
+	for (uint64_t left = now.alive; left; left &= left - 1)
+		look_at_death(outlook, state, &now, left & -left);
 	projected_free(&now);
 }
 
 const struct outlook_cause *outlook_of(const struct outlook *outlook, uint64_t vm)
 {
 	return idmap_get(&outlook->causes, vm);
+}
+
+static int compare_outages(const void *x, const void *y)
+{
+	const struct outlook_outage *a = x, *b = y;
+
+	return a->vm < b->vm ? -1 : a->vm > b->vm;
+}
+
+const struct outlook_outage *outlook_outage_of(const struct outlook *outlook, uint64_t vm)
+{
+	const struct outlook_outage key = { vm }, *found = NULL;
+
+	if (outlook->outages_n)
+		found = bsearch(&key, outlook->outages, outlook->outages_n, sizeof(key),
+				compare_outages);
+	return found && found->comes_back ? found : NULL;
 }

@@ -9,6 +9,7 @@
 
 #include "base/idmap.h"
 #include "clusterd/core/placement/projected.h"
+#include "clusterd/core/survive/outage.h"
 
 /* Why a VM has no place. */
 struct outlook_cause {
@@ -24,9 +25,22 @@ void outlook_cause_free(struct outlook_cause *cause);
 void outlook_explain(const struct state *state, struct projected_usage *projected, uint64_t dead,
 		     uint32_t vm, const char *new_name, struct outlook_cause *ret);
 
+/* The VMs that a failure hits, in ascending order and without places. The caller frees them. */
+size_t outlook_find_hit(const struct state *state, const struct projected_usage *projected,
+			const struct failure *failure, struct fate **ret_fates);
+/*
+ * Gives these VMs places outside of the failure's nodes. stays and causes may be NULL, or have an
+ * element for each VM: it is not to be placed; and why it has found no place.
+ */
+void outlook_place(const struct state *state, struct projected_usage *projected,
+		   const struct failure *failure, struct fate *fates, size_t n, const bool *stays,
+		   struct outlook_cause *causes);
+
 /* The outlook for the death of each node, kept for all who ask until it is out of date. */
 struct outlook {
 	struct idmap causes;		/* by VM id: struct outlook_cause */
+	struct outlook_outage *outages;	/* one for each VM, ascending */
+	size_t outages_n;
 	uint64_t index, ready, made_ms;
 	bool is_made;
 };
@@ -36,5 +50,15 @@ void outlook_refresh(struct outlook *outlook, const struct state *state, const s
 		     uint64_t ready, uint64_t index, uint64_t now_ms);
 /* NULL: it would have a place. */
 const struct outlook_cause *outlook_of(const struct outlook *outlook, uint64_t vm);
+
+/* The longer of a VM's outages after the death of its node, with its BMC and without. */
+struct outlook_outage {
+	uint64_t vm;
+	bool comes_back;
+	enum failure_kind kind;
+	struct outage_times times;
+};
+/* NULL: it would not come back. */
+const struct outlook_outage *outlook_outage_of(const struct outlook *outlook, uint64_t vm);
 
 #endif

@@ -19,12 +19,14 @@
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/mtu.h"
 #include "clusterd/core/vm/uplink.h"
+#include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
 #include "domain/hardware.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
 #include "messages/judge.h"
+#include "messages/survive.h"
 #include "messages/tuning.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
@@ -183,6 +185,8 @@ const char *place_unfit(uint64_t ready, const Wire__Node *node, char *room, size
 		return MSG_PLACE_DRAINED;
 	if (node->rehearsal)
 		return MSG_PLACE_TESTED;
+	if (stranded_is_leaving(node))
+		return MSG_STRANDED_PLACE;
 	if (!node->facts || !node->facts->agent_ok) {
 		snprintf(room, size, MSG_PLACE_NO_LIBVIRT,
 			 node->facts ? node->facts->agent_reason : MSG_NODE_NO_FACTS);

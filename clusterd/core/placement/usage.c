@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/balance/balance.h"
+#include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
 
@@ -252,6 +253,8 @@ static void layout_add_node(struct node_usage *layout, const struct state *state
 
 	*ret = (struct plan_node){ .node = (uint32_t)node->id };
 	node_capacity(node, terms, ret->has);
+	if (node_is_degraded(node, NULL))
+		layout->cluster.degraded |= plan_bit(ret->node);
 	if (!loads)
 		return;
 	ret->has[PLAN_CPU] = cpu_for_vms(state, node);
@@ -260,8 +263,9 @@ static void layout_add_node(struct node_usage *layout, const struct state *state
 
 static void learn_rules(struct node_usage *layout, const struct state *state, bool devices)
 {
-	bool by_domain = false;
+	bool by_domain = strcmp(state_setting(state, SET_PLACEMENT_FAILURE_UNIT), "domain") == 0;
 
+	layout->cluster.fails_by_domain = by_domain;
 	affinity_learn(state, devices, &layout->rules);
 	layout->checks_devices = devices;
 	layout->cluster.rules = layout->rules.rules;

@@ -262,7 +262,9 @@ void apply_incident_tried(struct apply *apply, const Wire__Operation *op, bool o
 void apply_incident_freed(struct apply *apply, uint32_t node);
 void apply_incident_vm_ended(struct apply *apply, uint64_t vm, uint32_t node);
 /* One of these VMs runs again. */
-void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node);
+void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node, bool boots);
+/* The boot that followed is over. is_timed: it has ended just now, with a ready guest. */
+void apply_incident_ready(struct apply *apply, uint64_t vm, bool is_timed);
 /* Such a VM was not to run: if it is started again, the incident has no part in that. */
 void apply_incident_stopped(struct apply *apply, uint64_t vm);
 /* The node's heartbeat moves on that volume; "": on none any more. */
@@ -527,6 +529,20 @@ void apply_portals_hear(struct apply *apply, Wire__Volume *volume,
 			const Wire__VolumeReport *report);
 /* The portals change once all nodes that are up have passed. */
 void apply_portals_settle(struct apply *apply, Wire__Volume *volume);
+
+apply_fn apply_node_stranded;
+bool apply_stranded_set_policy(struct apply *apply, Wire__Volume *volume, const char *value);
+/* Notes the operation that powers a stranded node off; 0: that failed before any order. */
+void apply_stranded_answered(struct apply *apply, uint32_t id);
+void apply_stranded_ordered(struct apply *apply, uint32_t node, uint64_t op);
+/* The node has left the ring, so its power-off as a stranded node has done its part. */
+void apply_stranded_gone(struct apply *apply, const Wire__Node *node);
+/* Ends the incident of a node that is stranded no more. */
+void apply_incident_storage_end(struct apply *apply, uint32_t node, uint64_t volume);
+
+/* Writes an event for each hardware fault that these new facts add or end. */
+void apply_hardware_note(struct apply *apply, const Wire__Node *node, const Wire__NodeFacts *facts);
+bool apply_hardware_ignore(struct apply *apply, Wire__Node *node, const char *parts);
 
 /* Whether the volume may become the disk witness; refuses if not. */
 bool apply_witness_may_be(struct apply *apply, const Wire__Volume *volume);

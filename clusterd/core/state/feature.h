@@ -100,6 +100,9 @@ enum feature {
 	FEATURE_STUCK_STOP = 3,		/* a forced stop ends a migration that is stuck */
 	FEATURE_QUICK_PAUSE = 3,	/* a quick migration tells how long its guest was paused */
 	FEATURE_DISK_WITNESS = 3,	/* a LUN lets one of two voters go on alone */
+	FEATURE_STRANDED = 3,		/* a node that alone loses NFS can be powered off */
+	FEATURE_HARDWARE = 3,		/* nodes report failing hardware */
+	FEATURE_OUTAGES = 3,		/* starts and proofs are timed, and forecast */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

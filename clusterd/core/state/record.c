@@ -310,6 +310,25 @@ bool node_may_be_fenced(const Wire__Node *node, bool status_only)
 				node->state == WIRE__NODE__STATE__OFF));
 }
 
+uint64_t nodes_up(const struct state *state)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->state == WIRE__NODE__STATE__UP)
+			nodes |= vm_phase_bit((uint32_t)node->id);
+	}
+	return nodes;
+}
+
+bool vm_may_escape(const Wire__Vm *vm)
+{
+	return vm->wanted == WIRE__VM__WANTED__RUNNING && !vm->unmanaged &&
+	       vm->drain == WIRE__VM__DRAIN__LIVE;
+}
+
 bool node_may_vote(const Wire__Node *node)
 {
 	return !node->leaving[0] && !node->no_vote && !node->replaced;

@@ -112,6 +112,10 @@ const Wire__Fence *node_device(const struct state *state, uint64_t node);
 bool half_is_lost(const struct state *state, uint64_t ring);
 /* Whether the node is wanted as a voter. */
 bool node_may_vote(const Wire__Node *node);
+/* Whether its settings let the VM migrate from a node that has lost an uplink or a volume. */
+bool vm_may_escape(const Wire__Vm *vm);
+/* The nodes that are up by the records: bit n-1 = node n. */
+uint64_t nodes_up(const struct state *state);
 
 /*
  * May a VM be there that would be started elsewhere? One that the cluster leaves alone would not:

@@ -8,6 +8,7 @@
 #include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/survive/apply_timing.h"
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
@@ -71,6 +72,7 @@ static void now_running(struct apply *apply, const struct report *report)
 	bool was_stopping = vm->overdue && vm->wanted != WIRE__VM__WANTED__PAUSED;
 
 	apply_op_mark(apply, vm->op, MSG_VM_MARK_RUNNING, report->id, apply->command->time_ms);
+	apply_timing_runs(apply, vm);
 	if (vm->phase == PHASE(STARTING)) {
 		vm->hurried = false;
 		apply_vm_order_begin(apply, vm);
@@ -95,7 +97,8 @@ static void now_running(struct apply *apply, const struct report *report)
 	}
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RUNS_ON,
 		       node_name(apply->state, report->id));
-	apply_incident_runs(apply, vm->id, report->id);
+	apply_incident_ready(apply, vm->id, false);
+	apply_incident_runs(apply, vm->id, report->id, vm->ready[0]);
 	if (vm->wanted == WIRE__VM__WANTED__RUNNING)
 		op_end_running(apply, vm, report->id, detail);
 	/* In RUN its end would count as a shutdown from inside, after which it stays off. */
@@ -672,6 +675,7 @@ static bool on_ready_now(struct apply *apply, const struct report *report)
 	    strcmp(report->r->ready, vm->ready) != 0)
 		return false;
 	vm->is_ready = true;
+	apply_timing_ready(apply, vm);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_READY, vm->ready);
 	return true;
 }

@@ -11,6 +11,7 @@
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/survive/apply_timing.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/apply_template.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -397,6 +398,7 @@ static const struct {
 	{ "managed", set_managed },
 	{ "template", set_template, FEATURE_TEMPLATES },
 	{ "balance", set_balance },
+	{ "back", apply_timing_set_back, FEATURE_OUTAGES },
 	{ "max_cpu_wait", set_max_cpu_wait, FEATURE_WAIT_LIMITS },
 	{ "max_memory_wait", set_max_memory_wait, FEATURE_WAIT_LIMITS },
 	{ "protect_network", set_protect_network, FEATURE_UPLINKS },

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/survive/apply_timing.h"
 #include "clusterd/core/vm/readiness.h"
 #include "clusterd/core/vm/start_order.h"
 #include "messages/vm.h"
@@ -99,6 +100,8 @@ bool apply_vm_set_ready(struct apply *apply, Wire__Vm *vm, const char *value)
 	/* The last result was for another check, and this one's timeout begins now. */
 	if (strcmp(vm->ready, apply_ready_word(value)) != 0 && vm->phase == WIRE__VM__PHASE__RUN)
 		apply_vm_order_begin(apply, vm);
+	if (strcmp(vm->ready, apply_ready_word(value)) != 0)
+		apply_timing_forget_boots(vm);
 	record_text(&vm->ready, apply_ready_word(value));
 	if (strcmp(value, "agent") == 0 && !has_agent_wire(vm->essence))
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_READY_NO_AGENT, vm->name,
@@ -190,20 +193,6 @@ void apply_vm_order_try(const struct apply *apply, Wire__Vm *vm)
 		vm->begun_ms = apply->clock_ms + 1;
 }
 
-/* Nodes whose report about their VMs is in the records. */
-static uint64_t nodes_up(const struct state *state)
-{
-	uint64_t nodes = 0;
-
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-
-		if (node->state == WIRE__NODE__STATE__UP)
-			nodes |= vm_phase_bit((uint32_t)node->id);
-	}
-	return nodes;
-}
-
 static const char *why_without(const struct apply *apply, const Wire__Vm *vm,
 			       enum order_standing standing, char *room, size_t size)
 {
@@ -244,6 +233,7 @@ const char *apply_vm_order_start(struct apply *apply, Wire__Vm *vm)
 			tell_without(apply, vm, state_vm(apply->state, vm->after[i]), view);
 	apply_vm_order_try(apply, vm);
 	vm->start_ms = apply->clock_ms + 1;
+	apply_timing_placed(apply, vm);
 	vm->is_ready = false;
 	return NULL;
 }

@@ -4,6 +4,7 @@
  * other facts. Then it is asked again, also where all had been given up.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -54,6 +55,10 @@ static Wire__NodeFacts *copy_hardware_facts(const Wire__NodeFacts *facts)
 	for (size_t i = 0; i < copy->n_guest_faults; i++)
 		wire_free(copy->guest_faults[i]);
 	copy->n_guest_faults = 0;
+	while (copy->n_hardware)
+		wire_free(copy->hardware[--copy->n_hardware]);
+	while (copy->n_written_volumes)
+		free(copy->written_volumes[--copy->n_written_volumes]);
 	return copy;
 }
 

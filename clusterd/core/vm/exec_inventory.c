@@ -204,7 +204,7 @@ static uint64_t watch_digest(const struct core *core)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		set = digest_add_u64(set, volume->id);
+		set = digest_add_u64(digest_add_u64(set, volume->id), volume->fence_on_loss);
 	}
 	set = digest_add_u64(set, loads_report_ms(state));
 	set = digest_add_u64(set, core->executor->watched);
@@ -385,6 +385,7 @@ static void ask_watch(struct core *core, uint64_t digest, struct update *update)
 	request->deadline_ms = WATCH_MS;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_WATCH;
 	request->watch = wire_new(&wire__watch__descriptor);
+	request->watch->node = core->node;
 	request->watch->memory_mib = core->memory_mib;
 	request->watch->load_ms = loads_report_ms(core->state);
 	watch_domains(core, only_looks, request->watch);

@@ -5,6 +5,7 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/survive/apply_timing.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/volume.h"
@@ -20,6 +21,7 @@ static uint64_t note_cut(struct apply *apply, Wire__Volume *volume, uint64_t key
 		    volume_member_key(apply->state, member) != key)
 			continue;
 		member->right = WIRE__VOLUME_MEMBER__RIGHT__CUT;
+		apply_timing_cut_ends(apply, volume);
 		if (!member->let_go)
 			apply_event(apply, apply_volume_severity(apply, member), 0, "storage",
 				    MSG_VOLUME_CUT_OFF, volume->name,

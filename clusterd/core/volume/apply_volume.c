@@ -11,6 +11,7 @@
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/survive/apply_timing.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
@@ -416,7 +417,8 @@ static const char *last_change(const Wire__VolumeSet *set, const char *key)
 static bool suits_directory(struct apply *apply, const Wire__VolumeSet *set)
 {
 	for (size_t i = 0; i < set->n_changes; i++)
-		if (strcmp(set->changes[i]->key, "witness") != 0)
+		if (strcmp(set->changes[i]->key, "witness") != 0 &&
+		    strcmp(set->changes[i]->key, "on_loss") != 0)
 			return false;
 	return set->n_changes && apply_has(apply, FEATURE_DISK_WITNESS);
 }
@@ -441,6 +443,7 @@ static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
 		{ "extend", apply_disks_extend, FEATURE_LVM_GROWTH },
 		{ "portals", apply_portals_want, FEATURE_PORTALS },
 		{ "witness", check_witness, FEATURE_DISK_WITNESS },
+		{ "on_loss", apply_stranded_set_policy, FEATURE_STRANDED },
 	};
 	const char *names[ARRAY_SIZE(keys)];
 	size_t n = 0;
@@ -586,6 +589,7 @@ static const char *step_cut(struct apply *apply, Wire__Volume *volume, Wire__Vol
 	if (!member->let_go && isolation_left_ms(apply->state, node, apply->clock_ms))
 		return MSG_VOLUME_STEP_ISOLATED;
 	member->right = WIRE__VOLUME_MEMBER__RIGHT__CUTTING;
+	apply_timing_cut_begins(apply, volume);
 	if (!member->let_go)
 		tell_cutting(apply, volume, member, s->reason);
 	if (!member->let_go && node->state == WIRE__NODE__STATE__UP)

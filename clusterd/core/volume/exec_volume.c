@@ -216,6 +216,7 @@ static Wire__Volume *copy_volume_definition(const Wire__Volume *volume)
 	less.owner = less.next = less.full_percent = 0;
 	less.size_mib = 0;
 	less.grown = 0;
+	less.cut_began_ms = less.cut_took_ms = 0;
 	return wire_dup(&less.base);
 }
 
@@ -702,34 +703,44 @@ static bool volume_is_usable_here(const struct core *core, const Wire__Volume *v
 	       task->news->access == WIRE__VOLUME_MEMBER__ACCESS__DIRECT;
 }
 
-/* The vm agent knows only directories that are there by themselves. */
-static size_t keep_theirs(const struct core *core, Wire__NodeFacts *facts)
+/* A heartbeat that root may not write takes no time. */
+static bool volume_is_written_here(const struct core *core, const Wire__Volume *volume)
 {
-	size_t n = 0;
+	const struct volume_task *task = idmap_get(&core->executor->volumes, volume->id);
 
-	for (size_t i = 0; i < facts->n_volumes; i++) {
-		const Wire__Volume *volume = state_volume_named(core->state, facts->volumes[i]);
+	return volume->fence_on_loss && volume_is_usable_here(core, volume) && task->news->write_us;
+}
+
+/* The vm agent knows only directories that are there by themselves: this adds the others. */
+static void list_mounted(const struct core *core,
+			 bool (*is_listed)(const struct core *core, const Wire__Volume *volume),
+			 char ***list, size_t *list_n)
+{
+	size_t all = state_count(core->state, WIRE__TABLE__TABLE_VOLUME), n = 0;
+	char **names = mem_resize(*list, *list_n + all + 1, sizeof(*names));
+
+	for (size_t i = 0; i < *list_n; i++) {
+		const Wire__Volume *volume = state_volume_named(core->state, names[i]);
 
 		if (volume && volume_is_mounted(volume))
-			free(facts->volumes[i]);
+			free(names[i]);
 		else
-			facts->volumes[n++] = facts->volumes[i];
+			names[n++] = names[i];
 	}
-	return n;
+	for (size_t i = 0; i < all; i++) {
+		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (volume_is_mounted(volume) && is_listed(core, volume))
+			names[n++] = mem_strdup(volume->name);
+	}
+	qsort(names, n, sizeof(*names), compare_volume_names);
+	*list = names;
+	*list_n = n;
 }
 
 void exec_volumes_there(const struct core *core, Wire__NodeFacts *facts)
 {
-	size_t all = state_count(core->state, WIRE__TABLE__TABLE_VOLUME);
-	size_t n = keep_theirs(core, facts);
-
-	facts->volumes = mem_resize(facts->volumes, n + all + 1, sizeof(*facts->volumes));
-	for (size_t i = 0; i < all; i++) {
-		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
-
-		if (volume_is_mounted(volume) && volume_is_usable_here(core, volume))
-			facts->volumes[n++] = mem_strdup(volume->name);
-	}
-	qsort(facts->volumes, n, sizeof(*facts->volumes), compare_volume_names);
-	facts->n_volumes = n;
+	list_mounted(core, volume_is_usable_here, &facts->volumes, &facts->n_volumes);
+	list_mounted(core, volume_is_written_here, &facts->written_volumes,
+		     &facts->n_written_volumes);
 }

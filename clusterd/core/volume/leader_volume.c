@@ -6,14 +6,14 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/survive/forecast.h"
+#include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/faults.h"
 #include "messages/volume.h"
+#include "wire/message.h"
 
-/* For a path to come back to a node, while others have theirs. */
-enum { STRANDED_MS = 30000 };
-
-static struct watched_volume *watched_volume(struct core *core, uint64_t id)
+struct watched_volume *leader_watched_volume(struct core *core, uint64_t id)
 {
 	struct watched_volume *watched = idmap_get(&core->leader->volumes, id);
 
@@ -72,7 +72,7 @@ static void volume_propose_step(struct core *core, const Wire__Volume *volume,
 				const struct volume_decision *decision, struct update *update)
 {
 	const Wire__VolumeMember *member = volume_member(volume, decision->node);
-	struct watched_volume *watched = watched_volume(core, volume->id);
+	struct watched_volume *watched = leader_watched_volume(core, volume->id);
 	Wire__VolumeStep step = WIRE__VOLUME_STEP__INIT;
 	uint64_t digest;
 
@@ -92,7 +92,10 @@ static void volume_propose_step(struct core *core, const Wire__Volume *volume,
 	if (leader_proposed_lately(core, &watched->proposed_ms, update))
 		return;
 	watched->digest = digest;
+	if (step.missing_ms)
+		step.forecast = forecast_incident(core, state_node(core->state, step.node), volume);
 	core_propose_body(core, &step.base, update);
+	wire_free(step.forecast);
 }
 
 /*
@@ -127,7 +130,7 @@ static bool is_reached(const struct volume_node *nodes, size_t n)
 static void find_stranded(struct core *core, const Wire__Volume *volume, struct volume_node *nodes,
 			  size_t n, struct update *update)
 {
-	struct watched_volume *watched = watched_volume(core, volume->id);
+	struct watched_volume *watched = leader_watched_volume(core, volume->id);
 	bool reached = is_reached(nodes, n);
 
 	for (size_t i = 0; i < n; i++) {
@@ -137,9 +140,9 @@ static void find_stranded(struct core *core, const Wire__Volume *volume, struct 
 			*since_ms = 0;
 		else if (!*since_ms)
 			*since_ms = core->now_ms;
-		nodes[i].stranded = *since_ms && core->now_ms >= *since_ms + STRANDED_MS;
+		nodes[i].stranded = *since_ms && core->now_ms >= *since_ms + STRANDED_ON_LUN_MS;
 		if (*since_ms && !nodes[i].stranded)
-			update_wake(update, *since_ms + STRANDED_MS);
+			update_wake(update, *since_ms + STRANDED_ON_LUN_MS);
 	}
 }
 

@@ -5,11 +5,13 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/survive/forecast.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/fence.h"
 #include "messages/witness.h"
 #include "wire/command.h"
+#include "wire/message.h"
 #include "wire/utf8.h"
 
 enum {
@@ -205,7 +207,9 @@ static void record_win(struct core *core, struct update *update)
 	went.incarnation = loser->incarnation;
 	went.witness = volume->id;
 	went.missing_ms = core->now_ms - contest->missed_ms;
+	went.forecast = forecast_incident(core, loser, NULL);
 	core_propose_body(core, &went.base, update);
+	wire_free(went.forecast);
 }
 
 void contest_rest(struct core *core, struct update *update)

@@ -27,18 +27,19 @@ static struct witness_reach count_reach(const struct state *state, const Wire__V
 		reach.fenceable += node_proving_device(state, cluster->voters[i]) != NULL;
 		reach.failed += member &&
 				(member->access == WIRE__VOLUME_MEMBER__ACCESS__PAUSED ||
+				 member->access == WIRE__VOLUME_MEMBER__ACCESS__FENCED ||
 				 member->access == WIRE__VOLUME_MEMBER__ACCESS__NO_ACCESS);
 	}
 	return reach;
 }
 
-/* Without fence devices, a witness that one node reaches is still better than none. */
+/* The witness stays as long as it lets as many nodes go on as the fence devices would. */
 static bool is_worth_keeping(struct core *core, const Wire__Volume *volume, struct update *update)
 {
 	struct witness_reach reach = count_reach(core->state, volume);
 	uint64_t *since_ms = &core->leader->witness_lost_ms;
 
-	if (reach.reached == 2 || (reach.reached == 1 && reach.fenceable < 2)) {
+	if (reach.reached >= reach.fenceable) {
 		*since_ms = 0;
 		return true;
 	}

@@ -12,13 +12,13 @@ const GROUPS = {
   "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance", "protect_network",
     "max_cpu_wait", "max_memory_wait"],
   "Start, stop and hangs": ["boot", "after", "ready", "stop_timeout", "on_guest_shutdown", "on_hang", "hang_timeout",
-    "cold_start_on_lost_save"],
+    "cold_start_on_lost_save", "back"],
   "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "postcopy_if_needed", "cpu"],
 };
 const TITLES = { vcpus: "Virtual CPUs", boot: "Boot order", ha: "Failover",
   backup: "Schedule", backup_to: "Backup store", backup_keep: "Keep" };
 // An emptied field means this.
-const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started",
+const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started", back: "none",
   max_cpu_wait: "default", max_memory_wait: "default" };
 
 /** The settings of a VM's record, as `vm set` takes them. */
@@ -41,6 +41,7 @@ function settingsOf(vm) {
     os: vm.is_windows ? "windows" : "other", on_guest_shutdown: vm.restart_on_shutdown ? "restart" : "stop",
     stop_timeout: amount(vm.stop_timeout_s, "s"), hang_timeout: amount(vm.hang_timeout_s, "s"),
     downtime: amount(vm.max_blackout_ms, "ms"), migration_timeout: amount(vm.max_move_s, "s"),
+    back: amount(vm.back_s, "s"),
     max_cpu_wait: amount(vm.max_cpu_wait, "%"), max_memory_wait: amount(vm.max_memory_wait, "%"),
   };
 }

@@ -27,6 +27,11 @@ function lanesOf(incident) {
       text: one.off ? `confirmed off after ${duration(to)}` : `${one.text || "no answer yet"} (${count(one.times, "attempt")})` };
   });
   return [...tries, ...incident.vms.map(({ name, free_ms: from, up_ms: to, ...vm }) => {
+    if (vm.outage_ms) {
+      const forecast = vm.forecast_ms ? `${vm.forecast_partial ? "at least " : ""}${duration(vm.forecast_ms)}` : "none";
+      return { name, from, to: vm.ready_ms, tone: "good", text: `running on ${vm.node_name} after ${duration(to)}; `
+        + `ready ${duration(vm.outage_ms)} after the failure (forecast: ${forecast})` };
+    }
     if (to) return { name, from, to, tone: "good", text: `running on ${vm.node_name} after ${duration(to)}` };
     if (vm.awaited) return { name, from, to: now, tone: "warn", text: from ? "waiting to start" : "waiting for fencing" };
     return { name, from, to: from, tone: "idle", text: vm.stopped ? "was stopped" : "was not restarted" };

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # For cases in which nodes end their VMs themselves (fence.self).
 
-armed() { [[ $(ctl node list --json | field 'all(((n["self_fence"] or {}).get("lease_ms") or 0) > 0 for n in d)') == true ]]; }
+armed() { [[ $(ctl node list --json | field 'all(n["witness"] or (n["self_fence"] or {}).get("lease_ms") for n in d)') == true ]]; }
 disarmed() { [[ $(ctl node list --json | field 'not any(n["self_fence"] for n in d)') == true ]]; }
 
 # The last line that the node's clusterd-beat has logged about it decides.

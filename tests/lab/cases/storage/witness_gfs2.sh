@@ -13,7 +13,7 @@ both_are_back
 note "both live, and do not see each other: the node with the guest wins"
 booted=$(boots kept)
 lab cut n2
-until_true "n2 knows that it has lost" waits_with n2 witness.beaten
+until_true "n2 knows that it has lost" is_beaten n2
 until_true "n1 goes on" open_on n1
 writes_on kept data1 n1
 equal "boots of the guest" "$booted" "$(boots kept)"
@@ -21,4 +21,5 @@ lab kill n2
 lab join n2
 lab start n2
 both_are_back
+one_returns_from_blackout
 end_witness

@@ -5,7 +5,6 @@
 # set: storage
 # limit: 2400
 . "$lab_home/lib/witness.sh"
-set_for_now node.join_grace_s 10
 begin_witness lvm
 pull_cord
 
@@ -13,18 +12,9 @@ note "the stale node returns alone, to an array that has forgotten its keys"
 lab kill n1
 lab array reboot
 lab start n2
-until_true "n2 knows that it has lost" waits_with n2 witness.beaten
+until_true "n2 knows that it has lost" is_beaten n2
 lab start n1
 both_are_back
 until_true "the guest runs" runs kept
-
-note "both lose their power, and only n2 returns"
-lab kill n1 &
-lab kill n2
-wait $!
-count=$(ticks kept)
-lab start n2
-until_true "the guest ticks on n2" ticked_on kept n2 "$count"
-lab start n1
-both_are_back
+one_returns_from_blackout
 end_witness

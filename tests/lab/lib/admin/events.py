@@ -395,7 +395,7 @@ def quietly(question, *args):
 
 
 class NodeDies(Surroundings):
-    """Takes PROTECTED and headroom at their word. Without a fence device it needs the administrator's word."""
+    """Takes PROTECTED, headroom and survives at their word. Without a fence device it needs the administrator's word."""
     command, weight = "a node dies", 2.8
 
     @classmethod
@@ -406,6 +406,16 @@ class NodeDies(Surroundings):
 
     def has_device(self, before):
         return f"bmc-{self.args['node']}" in before.cluster["fences"]
+
+    def ask_survives(self, world, kind):
+        """Returns the forecast of each VM by name; it is empty while a daemon is too old to make one."""
+        answer = world.ctl("survives", "--show", f"{kind}/{self.args['node']}")
+        rows = (answer.data or {}).get("failures", [])
+        if not rows and world.near.ask(do="status")["cluster"]["feature_level"] >= 3:
+            raise Finding("protected", f"there is no forecast: {answer}")
+        if not all(row["goes_on"] for row in rows):
+            raise Finding("protected", f"the cluster can lose a node, and is forecast to stop: {answer}")
+        return {vm["name"]: vm for row in rows for vm in row["vms"]}
 
     def await_loss(self, world):
         node = self.args["node"]
@@ -430,6 +440,8 @@ class NodeDies(Surroundings):
         if not isinstance(headroom.data, list):
             raise Finding("protected", f"there is no headroom: {headroom}")
         self.headroom = next((row for row in headroom.data if row["node"] == node), {"moves": []})
+        self.has_lun = world.shape in WITH_LUN
+        self.forecast = self.ask_survives(world, "node")
         self.strike(world, before)
         world.wait_for(f"{node} is fenced", lambda: quietly(let_go, world.lab, world.near.via, node))
         self.meanwhile = world.settle(away=[node])
@@ -455,15 +467,18 @@ class NodeDies(Surroundings):
         if not self.meanwhile:
             return
         promised = {move["vm"] for move in self.headroom["moves"] if move["kind"] == "start"}
+        promised |= {name for name, fate in self.forecast.items() if fate["to"]}
         for key, vm in vms.items():
             protected = before.records[key]["protected"]
             is_protected = protected["ok"] and protected["applies"]
             if vm["node"] != self.args["node"] or has_yielded_unawares(vm["name"], before, self.meanwhile):
                 continue
-            if is_protected and not self.has_device(before):
+            if is_protected and self.forecast and not self.forecast.get(vm["name"], {}).get("to"):
+                raise Finding("protected", f"{vm['name']} was protected, and survives had forecast its loss", vm["name"])
+            if is_protected and not self.has_device(before) and not self.has_lun:
                 raise Finding("protected", f"{vm['name']} was protected on a node without a fence device")
             if (vm["name"] in promised or is_protected) and not self.meanwhile.vms[key]["node"]:
-                raise Finding("protected", f"{vm['name']} was {'' if is_protected else 'not '}protected, headroom had "
+                raise Finding("protected", f"{vm['name']} was {'' if is_protected else 'not '}protected, a plan had "
                               f"{'' if vm['name'] in promised else 'not '}placed it, and it did not run after its node's death: "
                               f"{self.meanwhile.records[key]['detail']}", vm["name"])
 
@@ -493,9 +508,14 @@ class ConfirmDead(NodeDies):
     command, weight, is_alone = "node confirm-dead", 0.25, True
 
     def strike(self, world, before):
+        lost = {name for name, fate in self.ask_survives(world, "power").items() if not fate["to"]}
         world.do("bmc", self.args["node"], "cut")
         world.do("kill", self.args["node"])
         try:
+            self.await_loss(world)
+            for vm in world.near.ask(do="vms"):
+                if vm["name"] in lost and vm["state"] == "running" and vm["owner_name"] != self.args["node"]:
+                    raise Finding("protected", f"{vm['name']} has come back against the forecast", vm["name"])
             self.confirm(world)
         finally:
             world.do("bmc", self.args["node"], "join")

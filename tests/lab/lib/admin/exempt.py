@@ -9,6 +9,7 @@ EXEMPT = {
         plan, plan export, why vm, why-not, cpu list, cpu check, cpu baseline, cpu show,
         validate guests status, cluster backup list, cluster backup unpack, maintain status, notify list, metrics,
         balance status, key list, settings get, help, report, node load-history, vm load-history""",
+    "each death of a node asks it first, and is held to its answer": "survives",
     "it only connects a terminal or a program": "vm console, vm screen, relay",
     "it is part of the setup of a lab with a peer": "peer token",
     "it makes a cluster, or needs one that wrote its own corosync.conf; this lab is made by hand": """

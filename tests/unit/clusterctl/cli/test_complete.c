@@ -52,7 +52,8 @@ static void test_offers(void)
 	} cases[] = {
 		{ "",
 		  "status events report operation vm node volume fence disarm arm incident peer "
-		  "replica headroom balance consolidate plan why why-not cpu create token join "
+		  "replica survives headroom balance consolidate "
+		  "plan why why-not cpu create token join "
 		  "validate cluster maintain notify metrics relay key settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "guests all system" },

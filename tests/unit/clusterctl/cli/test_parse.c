@@ -219,7 +219,8 @@ static void test_bad(void)
 		{ "node set n1 drained=yes",
 		  "unknown key 'drained'; did you mean 'placement' (whether the node accepts new "
 		  "VMs; its current VMs stay)?\n"
-		  "Keys: placement failure_domain witness vote address link gone web\n" },
+		  "Keys: placement failure_domain witness vote address link gone "
+		  "ignore_hardware web\n" },
 		{ "node set drained=yes",
 		  "did you mean 'placement' (whether the node accepts new VMs" },
 		{ "node set drained=yes", "clusterctl: node set: NAME is missing before "

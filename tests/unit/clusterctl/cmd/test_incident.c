@@ -33,7 +33,8 @@ static void test_confirm(void)
 		{ .line = "node confirm-dead n3",
 		  .script = { ASKS_NODE, { DEAD, { NO("no-quorum", "n3 is not here") } } },
 		  .exit = 1,
-		  .err = "will continue alone and start the VMs of n3\nNothing" },
+		  .err = "will continue alone and start the VMs of n3. With a disk witness, it "
+			 "must first win that witness\nNothing" },
 		{ .line = "node confirm-dead n3 --yes n3-is-off",
 		  .script = { ASKS_NODE, { DEAD, { NO("wrong-state", "n3 is a member") } } },
 		  .exit = 1,

@@ -29,6 +29,7 @@ static void load_volume(struct core *core, const char *wwid)
 	volume.name = (char *)"data1";
 	volume.target = (char *)"/clusterstorage/data1";
 	volume.wwid = (char *)wwid;
+	volume.driver = (char *)(*wwid ? "gfs2" : "dir");
 	control_fixture_load(core, WIRE__TABLE__TABLE_VOLUME, volume.id, &volume.base);
 }
 

@@ -564,7 +564,7 @@ static void test_forgets(void)
 
 	begin();
 	make();
-	scene.unit->no_persist = true;
+	scene.unit->persists = false;
 	spec = spec_of(1);
 	*scene.why = '\0';
 	CU_ASSERT_EQUAL(block_look(&spec, is_whole, stands_on, &status, scene.why), 0);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests two nodes with a disk witness, whose fence devices do not answer. */
 #include "clusterd/core/witness/disk_witness.h"
+#include "messages/fence.h"
 #include "messages/witness.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
@@ -23,15 +24,6 @@ static bool is_in_force(struct world *world)
 	return witness_in_force(core_state(world_core(world, 1)));
 }
 
-static void put_on(struct world *world, const char *vm, unsigned node)
-{
-	world_settle(world, 5000);
-	if (world_runs(world, vm) != node)
-		world_move(world, vm, node, WIRE__VM_MOVE__HOW__LIVE);
-	world_settle(world, 5000);
-	CU_ASSERT(world_has(world, vm, node));
-}
-
 static struct world *with_volume(unsigned nodes)
 {
 	struct world *world = volume_fixture_fill(world_new(nodes), "gfs2");
@@ -47,7 +39,7 @@ static struct world *begin(unsigned node)
 
 	CU_ASSERT_STRING_EQUAL(volume_fixture_set(world, 1, "witness", "yes"), "");
 	world_add_vm_on(world, "a", WORLD_LUN "a.raw", NULL);
-	put_on(world, "a", node);
+	volume_fixture_put(world, "a", node);
 	CU_ASSERT(is_in_force(world));
 	world_fence_fails(world, "no answer");
 	return world;
@@ -59,7 +51,7 @@ static void test_pulled_cord(void)
 		struct world *world = begin(dead);
 
 		world_add_vm(world, "elsewhere", 512);
-		put_on(world, "elsewhere", dead);
+		volume_fixture_put(world, "elsewhere", dead);
 		world_kill_node(world, dead);
 		world_settle(world, 3000);
 		CU_ASSERT_EQUAL(world_runs(world, "a"), 3 - dead);
@@ -101,16 +93,38 @@ static void test_uplink_wins(void)
 	world_set_bridge(world, 1, 1500);
 	world_set_bridge(world, 2, 1500);
 	CU_ASSERT_STRING_EQUAL(world_add_vm_on_bridge(world, "web"), "");
-	put_on(world, "web", 1);
+	volume_fixture_put(world, "web", 1);
 	world_lose_uplink(world, 1);
 	expect_winner_of_split(world, 2);
+}
+
+static bool confirm_n1_dead(struct world *world)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__NodeDead dead = WIRE__NODE_DEAD__INIT;
+
+	dead.name = (char *)"n1";
+	command.body_case = WIRE__COMMAND__BODY_NODE_DEAD;
+	command.node_dead = &dead;
+	return said_has(world_ask(world, 2, &command), SAID(MSG_FENCE_CONFIRMED));
+}
+
+static void test_word_ends_the_wait(void)
+{
+	struct world *world = begin(1);
+
+	world_kill_node(world, 1);
+	world_kill_node(world, 2);
+	world_start_node(world, 2);
+	world_settle(world, 5000);
+	CU_ASSERT(confirm_n1_dead(world));
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_WITNESS_WON), 1);
+	world_free(world);
 }
 
 static void test_stale_node_stays_out(void)
 {
 	struct world *world = begin(1);
-	Wire__Command command = WIRE__COMMAND__INIT;
-	Wire__NodeDead dead = WIRE__NODE_DEAD__INIT;
 
 	world_pulse(world, 3);
 	world_split(world, 1);
@@ -118,10 +132,7 @@ static void test_stale_node_stays_out(void)
 	world_kill_node(world, 1);
 	world_pulse(world, 0);
 	world_fence_fails(world, NULL);
-	dead.name = (char *)"n1";
-	command.body_case = WIRE__COMMAND__BODY_NODE_DEAD;
-	command.node_dead = &dead;
-	CU_ASSERT_STRING_NOT_EQUAL(world_ask(world, 2, &command), "");
+	CU_ASSERT_FALSE(confirm_n1_dead(world));
 	world_settle(world, 400000);
 	CU_ASSERT(waits_with(world, 2, MSG_WITNESS_BEATEN));
 	/* The winner needs no array to go on again. */
@@ -229,6 +240,7 @@ UNIT_MAIN("clusterd/core/witness/contest",
 	  { "pulled-cord", test_pulled_cord },
 	  { "more-guests-win", test_more_guests_win },
 	  { "uplink-wins", test_uplink_wins },
+	  { "word-ends-the-wait", test_word_ends_the_wait },
 	  { "stale-node-stays-out", test_stale_node_stays_out },
 	  { "one-returns-from-blackout", test_one_returns_from_blackout },
 	  { "lost-array-costs-nothing", test_lost_array_costs_nothing },

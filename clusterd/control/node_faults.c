@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/node_faults.h"
+
+#include "base/cleanup.h"
+#include "clusterd/core/cluster/hardware.h"
+#include "clusterd/core/volume/stranded.h"
+#include "messages/survive.h"
+
+enum { LIST_MAX = 20 };
+
+static void list_fault(json_t *list, const char *name, const struct buf *reason)
+{
+	json_array_append_new(list, json_pack("{s:s,s:o}", "name", name, "reason",
+					      view_text(buf_str(reason))));
+}
+
+json_t *node_faults_of_hardware(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		_cleanup_(buf_free) struct buf faults = { 0 }, reason = { 0 };
+
+		if (node->state != WIRE__NODE__STATE__UP || !node_is_degraded(node, &faults))
+			continue;
+		if (node->drained || node->witness)
+			buf_printf(&reason, MSG_HARDWARE_DRAINED, node->name, buf_str(&faults));
+		else
+			buf_printf(&reason, MSG_HARDWARE_DEGRADED, node->name, buf_str(&faults),
+				   node->name);
+		list_fault(list, node->name, &reason);
+	}
+	return list;
+}
+
+static const Wire__Node *other_without(const struct state *state, const Wire__Volume *volume,
+				       const Wire__Node *node)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (other != node && !other->witness && stranded_has_lost(volume, other))
+			return other;
+	}
+	return NULL;
+}
+
+static void say_what_follows(const struct view_source *source, const Wire__Volume *volume,
+			     const Wire__Node *node, struct buf *text)
+{
+	const struct state *state = source->state;
+	const Wire__Vm *bystander = stranded_bystander(state, volume, (uint32_t)node->id);
+	const Wire__Node *other = other_without(state, volume, node);
+	uint64_t op_id = node->stranded ? node->stranded->op : 0;
+	const Wire__Operation *op = state_operation(state, op_id);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (other)
+		buf_printf(text, MSG_STRANDED_SERVER, other->name);
+	else if (!volume->fence_on_loss)
+		buf_printf(text, MSG_STRANDED_WAITS, volume->name);
+	else if (op_id && (!op || op->outcome != WIRE__OPERATION__OUTCOME__RUNNING))
+		buf_append_str(text, MSG_STRANDED_TRIED);
+	else if (!op_id && !stranded_may_begin(state, source->standing.ring,
+					       source->standing.clock_ms, volume, node, &why))
+		buf_printf(text, MSG_STRANDED_NOT_FENCED, buf_str(&why));
+	else if (!op_id && !stranded_would_help(state, source->busy.loads, source->standing.ring,
+						volume, (uint32_t)node->id))
+		buf_printf(text, MSG_STRANDED_NOT_FENCED, MSG_STRANDED_NO_GAIN);
+	else if (!node->stranded)
+		buf_append_str(text, MSG_STRANDED_SOON);
+	else if (bystander)
+		buf_printf(text, MSG_STRANDED_EMPTYING, bystander->name);
+	else
+		buf_append_str(text, MSG_STRANDED_FENCING);
+}
+
+static void list_losses(const struct view_source *source, const Wire__Volume *volume, json_t *list)
+{
+	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(source->state, WIRE__TABLE__TABLE_NODE, i);
+		_cleanup_(buf_free) struct buf next = { 0 }, reason = { 0 };
+		size_t vms = 0;
+
+		if (json_array_size(list) < LIST_MAX && stranded_has_lost(volume, node))
+			vms = stranded_count_vms(source->state, volume, (uint32_t)node->id);
+		if (!vms)
+			continue;
+		say_what_follows(source, volume, node, &next);
+		buf_printf(&reason, MSG_STRANDED_PROBLEM, node->name, volume->name, vms,
+			   buf_str(&next));
+		list_fault(list, volume->name, &reason);
+	}
+}
+
+json_t *node_faults_of_volumes(const struct view *view)
+{
+	const struct state *state = view->source->state;
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (derived_knows(view->source) && volume->state != WIRE__VOLUME__STATE__FAILED)
+			list_losses(view->source, volume, list);
+	}
+	return list;
+}

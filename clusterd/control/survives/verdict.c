@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/control/survives/verdict.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/control/live_migration.h"
+#include "clusterd/control/protection.h"
+#include "clusterd/control/survives/outage_view.h"
+#include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/fencing/isolation.h"
+#include "clusterd/core/fencing/self_fence.h"
+#include "clusterd/core/placement/place.h"
+#include "clusterd/core/state/record.h"
+#include "clusterd/core/volume/stranded.h"
+#include "clusterd/core/volume/volume.h"
+#include "messages/fence.h"
+#include "messages/survive.h"
+
+/* ---------------------------------------------------------------- planned work */
+
+/* Moves the node's VMs as its drain would. Returns one that could not leave, or NULL. */
+static const Wire__Vm *assume_drain(struct survives_scene *scene, uint64_t node, bool is_off)
+{
+	const struct view_source *source = &scene->source;
+	struct projected_usage *projected = &scene->projected;
+	_cleanup_(freep) struct fate *fates = NULL;
+	size_t n = 0, all = outlook_find_hit(source->state, projected,
+					     &(struct failure){ FAILURE_NODE, node }, &fates);
+	_cleanup_(freep) struct evicted_vm *vms = mem_new_array(struct evicted_vm, all);
+	_cleanup_(freep) struct placement_request *places =
+		mem_new_array(struct placement_request, all);
+
+	for (size_t i = 0; i < all; i++) {
+		const Wire__Vm *vm = fates[i].vm;
+
+		if (!vm->unmanaged && !vm->no_ha && vm->drain != WIRE__VM__DRAIN__LEAVE)
+			vms[n++] = (struct evicted_vm){ vm, vm->drain };
+		else if (is_off)
+			assignment_set(projected->assignment,
+				       node_usage_at(&projected->layout, vm->id), 0);
+	}
+	if (n)
+		place_evacuees(source->state, source->busy.loads, source->standing.ready & ~node,
+			       vms, n, places);
+	for (size_t i = 0; i < n; i++) {
+		if (!places[i].node)
+			return state_vm(source->state, places[i].vm);
+		assignment_set(projected->assignment,
+			       node_usage_at(&projected->layout, places[i].vm),
+			       plan_bit(places[i].node));
+	}
+	projected->assignment->nodes &= ~node;
+	return NULL;
+}
+
+/* The node stays in the ring, because one that was shut down does not count as lost. */
+static bool assume_off(struct survives_scene *scene, const Wire__Node *node, struct buf *why)
+{
+	const struct failure failure = { FAILURE_NODE, plan_bit((uint32_t)node->id) };
+	struct view_source *source = &scene->source;
+	char cause[JUDGE_WHY_SIZE];
+
+	if (!protect_goes_on(source, &failure, cause, sizeof(cause))) {
+		buf_printf(why, MSG_SURVIVES_WOULD_STOP, node->name, cause);
+		return false;
+	}
+	scene->nodes &= ~failure.nodes;
+	source->standing.members &= ~failure.nodes;
+	source->standing.alone |= state_cluster(source->state)->n_voters == 2 &&
+				  state_voter(source->state, (uint32_t)node->id);
+	return true;
+}
+
+bool survives_scene_begin(struct survives_scene *scene, const struct view_source *source,
+			  const Wire__Node *drained, bool is_off, struct buf *why)
+{
+	const Wire__Vm *stuck;
+
+	scene->source = *source;
+	scene->nodes = 0;
+	for (uint64_t left = source->standing.ring; left; left &= left - 1)
+		if (state_node(source->state, plan_lowest(left)))
+			scene->nodes |= left & -left;
+	projected_make(source->state, source->busy.loads, source->standing.ready,
+		       &scene->projected);
+	if (!drained)
+		return true;
+	if (!derived_node_here(source, drained)) {
+		buf_printf(why, MSG_SURVIVES_NOT_UP, drained->name);
+		return false;
+	}
+	stuck = assume_drain(scene, plan_bit((uint32_t)drained->id), is_off);
+	if (stuck)
+		buf_printf(why, MSG_SURVIVES_STUCK, drained->name, stuck->name, drained->name);
+	return !stuck && (!is_off || assume_off(scene, drained, why));
+}
+
+void survives_scene_end(struct survives_scene *scene)
+{
+	projected_free(&scene->projected);
+}
+
+/* ---------------------------------------------------------------- VMs */
+
+/* The first reason that is found stands. */
+static void lose_vm(struct vm_loss *loss, enum loss_cause cause, const char *why)
+{
+	if (!loss->cause)
+		*loss = (struct vm_loss){ cause, mem_strdup(why) };
+}
+
+static void lose_all(struct survives_verdict *verdict, enum loss_cause cause, const char *why)
+{
+	for (size_t i = 0; i < verdict->n; i++)
+		lose_vm(&verdict->losses[i], cause, why);
+}
+
+/* The projection also places VMs that still wait for the proof of an earlier failure. */
+static void find_vms_hit(const struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	size_t n = outlook_find_hit(scene->source.state, &scene->projected, &verdict->failure,
+				    &verdict->fates);
+
+	for (size_t i = 0; i < n; i++)
+		if (!(vm_phase_bit(verdict->fates[i].vm->owner) & ~scene->projected.alive))
+			verdict->fates[verdict->n++] = verdict->fates[i];
+	verdict->losses = mem_new_array(struct vm_loss, verdict->n);
+}
+
+static void judge_restarts(const struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	for (size_t i = 0; i < verdict->n; i++) {
+		char why[JUDGE_WHY_SIZE];
+		enum protection protection =
+			protect_judge_restart(&scene->source, verdict->fates[i].vm,
+					      verdict->fates[i].from, why, sizeof(why));
+
+		if (protection != PROTECTED)
+			lose_vm(&verdict->losses[i],
+				protection == NOT_PROTECTED ? LOSS_OWN : LOSS_CHOSEN, why);
+	}
+}
+
+static void judge_proofs(const struct survives_scene *scene, struct survives_verdict *verdict,
+			 uint32_t node)
+{
+	const struct view_source *source = &scene->source;
+	char why[JUDGE_WHY_SIZE], unused[JUDGE_WHY_SIZE];
+	bool by_luns;
+
+	if (protect_is_proven(source, &verdict->failure, node, false, why, sizeof(why)))
+		return;
+	by_luns = protect_is_proven(source, &verdict->failure, node, true, unused, sizeof(unused));
+	for (size_t i = 0; i < verdict->n; i++)
+		if (verdict->fates[i].from == node &&
+		    !(by_luns && volume_could_cut_off(source->state, verdict->fates[i].vm)))
+			lose_vm(&verdict->losses[i], LOSS_PROOF, why);
+}
+
+static void place_survivors(struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	_cleanup_(freep) bool *stays = mem_new_array(bool, verdict->n);
+	_cleanup_(freep) struct outlook_cause *causes =
+		mem_new_array(struct outlook_cause, verdict->n);
+
+	for (size_t i = 0; i < verdict->n; i++)
+		stays[i] = verdict->losses[i].cause;
+	outlook_place(scene->source.state, &scene->projected, &verdict->failure, verdict->fates,
+		      verdict->n, stays, causes);
+	outage_forecast(scene->source.state, &verdict->failure, verdict->fates, verdict->n);
+	for (size_t i = 0; i < verdict->n; i++) {
+		char why[JUDGE_WHY_SIZE];
+
+		if (verdict->fates[i].to || stays[i])
+			continue;
+		if (causes[i].nodes)
+			record_linef(why, sizeof(why), MSG_SURVIVES_NO_PLACE, causes[i].nodes);
+		else if (causes[i].lacking)
+			record_linef(why, sizeof(why), MSG_SURVIVES_NO_ROOM, causes[i].lacking);
+		else
+			record_linef(why, sizeof(why), MSG_SURVIVES_NO_NODE);
+		lose_vm(&verdict->losses[i],
+			causes[i].lacking && !causes[i].nodes ? LOSS_ROOM : LOSS_OWN, why);
+		outlook_cause_free(&causes[i]);
+	}
+}
+
+/* ---------------------------------------------------------------- the kinds of failures */
+
+static void judge_death(const struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	verdict->goes_on = protect_goes_on(&scene->source, &verdict->failure, verdict->note,
+					   sizeof(verdict->note));
+	find_vms_hit(scene, verdict);
+	if (!verdict->goes_on)
+		lose_all(verdict, LOSS_QUORUM, verdict->note);
+	judge_restarts(scene, verdict);
+	for (uint64_t left = verdict->failure.nodes; left; left &= left - 1)
+		judge_proofs(scene, verdict, plan_lowest(left));
+}
+
+/* The nodes that would kill their VMs without a network (doc/self-fencing.md). */
+static uint64_t nodes_losing_lease(const struct survives_scene *scene)
+{
+	const struct state *state = scene->source.state;
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (!volume->for_backups &&
+		    (volume->declared_shared || volume->state == WIRE__VOLUME__STATE__ONLINE))
+			return 0;
+	}
+	for (uint64_t left = scene->nodes; left; left &= left - 1)
+		if (self_fence_has_lease(state_node(state, plan_lowest(left))))
+			nodes |= left & -left;
+	return nodes;
+}
+
+/* The node that keeps a quorum by itself when all are apart; 0: none does. */
+static uint32_t winner_of_split(const struct survives_scene *scene)
+{
+	const Wire__Cluster *cluster = state_cluster(scene->source.state);
+	uint32_t first = cluster->voters[0], last = cluster->voters[cluster->n_voters - 1];
+
+	if (cluster->n_voters > 2)
+		return 0;
+	if (!(scene->projected.assignment->nodes & scene->nodes & plan_bit(first)))
+		return last;
+	if (!(scene->projected.assignment->nodes & scene->nodes & plan_bit(last)))
+		return first;
+	return isolation_yields(scene->source.state, first, last) ? last : first;
+}
+
+static void judge_link(const struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	const Wire__RingTiming *timing = failure_ring_timing(scene->source.state);
+	uint32_t winner = winner_of_split(scene);
+	struct failure *failure = &verdict->failure;
+
+	verdict->is_unknown = !timing;
+	if (!timing)
+		record_linef(verdict->note, JUDGE_WHY_SIZE, MSG_SURVIVES_LINKS_UNKNOWN);
+	if (!timing || timing->links & ~(1U << failure->link))
+		return;
+	failure->nodes = scene->nodes & ~plan_bit(winner);
+	if (winner && protect_goes_on(&scene->source, failure, verdict->note, JUDGE_WHY_SIZE)) {
+		judge_death(scene, verdict);
+		record_linef(verdict->note, JUDGE_WHY_SIZE, MSG_SURVIVES_SPLIT,
+			     node_name(scene->source.state, winner));
+		return;
+	}
+	failure->nodes = nodes_losing_lease(scene);
+	verdict->goes_on = false;
+	record_linef(verdict->note, JUDGE_WHY_SIZE, "%s",
+		     failure->nodes ? MSG_SURVIVES_ONE_LINK_LEASE : MSG_SURVIVES_ONE_LINK);
+	find_vms_hit(scene, verdict);
+	lose_all(verdict, LOSS_QUORUM, MSG_SURVIVES_LEASE_ENDS);
+}
+
+static void judge_fence_device(const struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	const struct state *state = scene->source.state;
+	_cleanup_(buf_free) struct buf names = { 0 };
+
+	for (uint64_t left = verdict->failure.nodes; left; left &= left - 1)
+		if (!failure_device(state, &verdict->failure, plan_lowest(left)))
+			buf_printf(&names, "%s%s", names.len ? ", " : "",
+				   node_name(state, plan_lowest(left)));
+	if (names.len)
+		record_linef(verdict->note, JUDGE_WHY_SIZE, MSG_SURVIVES_NEEDS_DEVICE,
+			     buf_str(&names));
+}
+
+static bool can_migrate(const struct survives_scene *scene, const struct fate *fate)
+{
+	const struct view_source *source = &scene->source;
+	uint64_t nodes = scene->projected.taking & scene->projected.assignment->nodes &
+			 ~plan_bit(fate->from);
+	_cleanup_(buf_free) struct buf obstacle = { 0 };
+	char room[JUDGE_WHY_SIZE];
+
+	if (!vm_may_escape(fate->vm) || live_obstacle(source, fate->vm, &obstacle))
+		return false;
+	for (; nodes; nodes &= nodes - 1)
+		if (!place_blocked(source->state, source->standing.ready, fate->vm,
+				   state_node(source->state, plan_lowest(nodes)), room,
+				   sizeof(room)))
+			return true;
+	return false;
+}
+
+/* A VM that does not need the volume, and could not leave before the power-off; NULL: none. */
+static const Wire__Vm *stuck_bystander(struct survives_scene *scene, const struct failure *path)
+{
+	const struct failure whole = { FAILURE_NODE, path->nodes };
+	_cleanup_(freep) struct fate *fates = NULL;
+	size_t n = outlook_find_hit(scene->source.state, &scene->projected, &whole, &fates);
+	_cleanup_(freep) bool *stays = mem_new_array(bool, n);
+
+	for (size_t i = 0; i < n; i++)
+		stays[i] = failure_hits(path, fates[i].vm);
+	outlook_place(scene->source.state, &scene->projected, &whole, fates, n, stays, NULL);
+	for (size_t i = 0; i < n; i++)
+		if (!stays[i] && (!fates[i].to || !can_migrate(scene, &fates[i])))
+			return fates[i].vm;
+	return NULL;
+}
+
+static void judge_stranding(struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	const struct view_source *source = &scene->source;
+	const struct failure *failure = &verdict->failure;
+	const Wire__Node *node = state_node(source->state, plan_lowest(failure->nodes));
+	struct fence_budget budget = fence_budget(source->state, source->standing.clock_ms);
+	const Wire__Vm *stuck = stuck_bystander(scene, failure);
+	_cleanup_(buf_free) struct buf why = { 0 }, text = { 0 };
+	char cause[JUDGE_WHY_SIZE];
+
+	verdict->bystander = stuck;
+	if (stuck)
+		buf_printf(&why, MSG_SURVIVES_BYSTANDER, stuck->name);
+	else if (!protect_goes_on(source, failure, cause, sizeof(cause)))
+		buf_append_str(&why, cause);
+	else if (!fence_budget_left(&budget))
+		buf_append_str(&why, MSG_STRANDED_HELD);
+	else if (stranded_may_fence(source->state, source->standing.ring, failure->volume, node,
+				    &why))
+		return;
+	buf_printf(&text, MSG_SURVIVES_NOT_FENCED, node->name, buf_str(&why));
+	lose_all(verdict, LOSS_PROOF, buf_str(&text));
+}
+
+static void judge_path(struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	const Wire__Volume *volume = verdict->failure.volume;
+
+	find_vms_hit(scene, verdict);
+	judge_restarts(scene, verdict);
+	if (!volume->wwid[0] && !volume->fence_on_loss)
+		lose_all(verdict, LOSS_WAITS, MSG_SURVIVES_HANGS);
+	else if (disarm_left_ms(scene->source.state, scene->source.standing.clock_ms))
+		lose_all(verdict, LOSS_PROOF, MSG_PROTECT_DISARMED);
+	else if (!volume->wwid[0] && verdict->n)
+		judge_stranding(scene, verdict);
+}
+
+static void judge_uplink(const struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	find_vms_hit(scene, verdict);
+	for (size_t i = 0; i < verdict->n; i++) {
+		const Wire__Vm *vm = verdict->fates[i].vm;
+
+		if (vm->no_protect_network || vm->no_ha || !vm_may_escape(vm))
+			lose_vm(&verdict->losses[i], LOSS_CHOSEN, MSG_SURVIVES_STAYS);
+		else if (!can_migrate(scene, &verdict->fates[i]))
+			lose_vm(&verdict->losses[i], LOSS_OWN, MSG_SURVIVES_STAYS);
+	}
+}
+
+void survives_judge(struct survives_scene *scene, const struct failure *failure,
+		    struct survives_verdict *ret)
+{
+	*ret = (struct survives_verdict){ .failure = *failure, .goes_on = true };
+	switch (failure->kind) {
+	case FAILURE_LINK:
+		judge_link(scene, ret);
+		break;
+	case FAILURE_FENCE:
+		judge_fence_device(scene, ret);
+		break;
+	case FAILURE_PATH:
+		judge_path(scene, ret);
+		break;
+	case FAILURE_VOLUME:
+		find_vms_hit(scene, ret);
+		lose_all(ret, LOSS_VOLUME, MSG_SURVIVES_VOLUME_GONE);
+		break;
+	case FAILURE_UPLINK:
+		judge_uplink(scene, ret);
+		break;
+	default:
+		judge_death(scene, ret);
+	}
+	if (ret->n)
+		place_survivors(scene, ret);
+}
+
+bool survives_is_late(const struct survives_verdict *verdict, size_t i)
+{
+	return verdict->failure.kind <= FAILURE_DOMAIN && !verdict->losses[i].cause &&
+	       outage_view_is_late(verdict->fates[i].vm, &verdict->fates[i].outage);
+}
+
+void survives_verdict_free(struct survives_verdict *verdict)
+{
+	for (size_t i = 0; i < verdict->n; i++)
+		free(verdict->losses[i].why);
+	free(verdict->losses);
+	free(verdict->fates);
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CONTROL_SURVIVES_VERDICT_H
+#define CLUSTERD_CONTROL_SURVIVES_VERDICT_H
+
+/*
+ * The verdict on one assumed failure: whether the cluster goes on, and what becomes of each VM. It
+ * asks the judge of protection (protection.h), and makes the plan that the leader would make.
+ */
+
+#include "base/buf.h"
+#include "clusterd/control/derived_state.h"
+#include "clusterd/core/placement/outlook.h"
+
+/* The cluster on which failures are tried. It must stay where it is in memory. */
+struct survives_scene {
+	struct view_source source;	/* without a node that is assumed to be off */
+	struct projected_usage projected;
+	uint64_t nodes;			/* that can fail */
+};
+
+/*
+ * drained: a node whose VMs are assumed to have left, or NULL; is_off: it is also switched off.
+ * False, with the reason in why: that cannot be. The scene is to be ended in any case.
+ */
+bool survives_scene_begin(struct survives_scene *scene, const struct view_source *source,
+			  const Wire__Node *drained, bool is_off, struct buf *why);
+void survives_scene_end(struct survives_scene *scene);
+
+/* The kinds of reasons why a VM does not come back. Each has its own remedy. */
+enum loss_cause {
+	LOSS_NONE,
+	LOSS_CHOSEN,		/* its settings ask for that */
+	LOSS_VOLUME,		/* no cluster survives the loss of a VM's disks */
+	LOSS_QUORUM,
+	LOSS_PROOF,
+	LOSS_WAITS,		/* on_loss=wait */
+	LOSS_OWN,		/* its files, devices or rules */
+	LOSS_ROOM,
+};
+
+struct vm_loss {
+	enum loss_cause cause;
+	char *why;
+};
+
+struct survives_verdict {
+	struct failure failure;
+	bool goes_on, is_unknown;
+	char note[JUDGE_WHY_SIZE];	/* why it does not; else a remark, or "" */
+	const Wire__Vm *bystander;	/* that would prevent a power-off; NULL: none */
+	struct fate *fates;
+	struct vm_loss *losses;		/* one for each fate */
+	size_t n;
+};
+void survives_judge(struct survives_scene *scene, const struct failure *failure,
+		    struct survives_verdict *ret);
+/* Whether that VM comes back, but misses its back=, which holds for the death of its node. */
+bool survives_is_late(const struct survives_verdict *verdict, size_t i);
+void survives_verdict_free(struct survives_verdict *verdict);
+
+/* Appends the smallest command that would improve the verdict, if one is known. */
+void survives_remedy(const struct survives_scene *scene, const struct survives_verdict *verdict,
+		     struct buf *command);
+
+#endif

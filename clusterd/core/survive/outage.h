@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef CLUSTERD_CORE_SURVIVE_OUTAGE_H
+#define CLUSTERD_CORE_SURVIVE_OUTAGE_H
+
+/*
+ * The forecast of an outage: the time from a failure until a VM is ready elsewhere.
+ *
+ * Timeouts come from the settings. Power-offs, cuts, starts and boots are measured whenever they
+ * happen (apply_timing.c); one that never happened counts as 0, and marks its part as partial. The
+ * turns are those of clusterd/core/vm/start_queue.h, simplified: a node runs one start at full
+ * speed on each processor.
+ */
+
+#include "clusterd/core/survive/failure.h"
+
+enum outage_part {
+	OUTAGE_NOTICE,
+	OUTAGE_PROOF,
+	OUTAGE_AFTER,		/* the wait for the VMs of after= */
+	OUTAGE_TURN,
+	OUTAGE_START,		/* until QEMU runs; after a lost uplink, the migration */
+	OUTAGE_BOOT,		/* until ready= is met */
+	OUTAGE_PARTS
+};
+
+struct outage_times {
+	struct span parts[OUTAGE_PARTS];
+};
+struct span outage_total(const struct outage_times *outage);
+
+/* Whether its start waits for an NFS lease, whose length the cluster does not know. */
+bool outage_has_nfs_locks(const struct state *state, const Wire__Vm *vm);
+
+/* The fate of a VM that a failure hits. */
+struct fate {
+	const Wire__Vm *vm;
+	uint32_t from, to;		/* nodes; to 0: it does not come back */
+	struct outage_times outage;
+};
+
+/* Fills in the outages of VMs in ascending order. A VM that no proof would free gets to = 0. */
+void outage_forecast(const struct state *state, const struct failure *failure, struct fate *fates,
+		     size_t n);
+
+#endif

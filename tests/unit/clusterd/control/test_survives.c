@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the rows of clusterctl survives, and holds some of them to what then happens. */
+#include "api/json_field.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/core/fencing/incident.h"
+#include "tests/trace/world.h"
+#include "tests/unit/control_fixture.h"
+#include "tests/unit/unit.h"
+#include "tests/unit/volume_fixture.h"
+
+static json_t *answer;
+
+/* The row, until the next call; NULL: the question was refused. more: further keys. */
+static const json_t *row_of(struct world *world, const char *failure, const char *more)
+{
+	_cleanup_(freep) char *text =
+		mem_printf("{'do':'survives','failure':'%s'%s}", failure, more);
+	struct api_error refusal;
+	size_t pages;
+
+	json_decref(answer);
+	answer = control_fixture_read((struct core *)world_core(world, 1), text, &pages, &refusal);
+	return json_array_get(answer, 0);
+}
+
+static bool says(const json_t *row, const char *level, int lost, int back, const char *remedy)
+{
+	if (field_is(row, "level", level) && field_number(row, "lost") == lost &&
+	    field_number(row, "back") == back && strstr(field_text(row, "remedy"), remedy))
+		return true;
+	json_dumpf(row, stderr, 0);
+	return false;
+}
+
+static const json_t *outage_in(const json_t *row, size_t vm)
+{
+	return json_object_get(json_array_get(json_object_get(row, "vms"), vm), "outage");
+}
+
+static struct world *begin(unsigned nodes, const char *driver)
+{
+	struct world *world = volume_fixture_fill(world_new(nodes), driver);
+
+	world_raise_level(world, 3);
+	world_test_fences(world);
+	world_add_vm_on(world, "db", WORLD_LUN "db.raw", NULL);
+	volume_fixture_put(world, "db", 2);
+	world_add_vm(world, "web", 512);
+	volume_fixture_put(world, "web", 2);
+	return world;
+}
+
+static void test_witness(void)
+{
+	struct world *world = begin(2, "gfs2");
+
+	world_set_node(world, "n2", "domain", "rack");
+	CU_ASSERT(says(row_of(world, "node/n2", ""), "ok", 0, 2, ""));
+	CU_ASSERT(says(row_of(world, "domain/rack", ""), "critical", 2, 0, "data1 witness=yes"));
+	volume_fixture_set(world, 1, "witness", "yes");
+	world_settle(world, 5000);
+	CU_ASSERT(says(row_of(world, "domain/rack", ""), "warning", 1, 1, "--witness"));
+	world_fence_fails(world, "no answer");
+	world_kill_node(world, 2);
+	world_settle(world, 60000);
+	CU_ASSERT(world_runs(world, "db") && !world_runs(world, "web"));
+	CU_ASSERT(says(row_of(world, "node/n1", ""), "critical", 1, 0, "node show n2"));
+	world_free(world);
+}
+
+static void test_volumes(void)
+{
+	struct world *world = begin(3, "nfs");
+
+	CU_ASSERT(says(row_of(world, "volume/data1", ""), "ok", 1, 0, "backup="));
+	CU_ASSERT(says(row_of(world, "path/n2/data1", ""), "warning", 1, 0, "on_loss=fence"));
+	volume_fixture_set(world, 1, "on_loss", "fence");
+	world_settle(world, 15000);
+	CU_ASSERT(says(row_of(world, "path/n2/data1", ""), "ok", 0, 1, ""));
+	world_set(world, "web", "ha", "no");
+	CU_ASSERT(says(row_of(world, "path/n2/data1", ""), "warning", 1, 0, ""));
+	CU_ASSERT(says(row_of(world, "node/n2", ""), "ok", 1, 1, ""));
+	CU_ASSERT_PTR_NULL(row_of(world, "path/n2/data2", ""));
+	world_free(world);
+}
+
+static void test_planned_work(void)
+{
+	struct world *world = begin(3, "gfs2");
+
+	world_set(world, "web", "owners", "n2,n3");
+	CU_ASSERT(says(row_of(world, "node/n2", ""), "ok", 0, 2, ""));
+	CU_ASSERT(says(row_of(world, "node/n2", ",'node':'n3'"), "warning", 1, 1, "web owners"));
+	CU_ASSERT(says(row_of(world, "node/n2", ",'node':'n3','off':true"), "critical", 2, 0, ""));
+	CU_ASSERT(says(row_of(world, "node/n2", ",'node':'n2'"), "ok", 0, 0, ""));
+	world_set(world, "web", "owners", "n2");
+	CU_ASSERT_PTR_NULL(row_of(world, "node/n1", ",'node':'n2'"));
+	world_free(world);
+}
+
+static void test_times(void)
+{
+	struct world *world = begin(3, "nfs");
+	const Wire__IncidentVm *web;
+	const json_t *row;
+
+	world_set(world, "db", "ready", "agent");
+	world_set(world, "web", "after", "db");
+	world_set(world, "web", "back", "20s");
+	world_settle(world, 5000);
+	row = row_of(world, "node/n2", "");
+	CU_ASSERT(field_lists(json_object_get(outage_in(row, 0), "unknown"), "boot"));
+	CU_ASSERT(field_true(row, "partial") && !field_number(row, "late"));
+
+	world_want(world, "db", WIRE__VM__WANTED__STOPPED);
+	world_settle(world, 5000);
+	world_unready(world, "db");
+	world_want(world, "db", WIRE__VM__WANTED__RUNNING);
+	world_settle(world, 30000);
+	world_unready(world, NULL);
+	volume_fixture_put(world, "db", 2);
+	row = row_of(world, "node/n2", "");
+	CU_ASSERT_FALSE(field_lists(json_object_get(outage_in(row, 0), "unknown"), "boot"));
+	CU_ASSERT_EQUAL(field_number(outage_in(row, 1), "after_ms") / 10000, 3);
+	CU_ASSERT(field_number(row, "late") == 1 && field_is(row, "level", "warning"));
+
+	world_kill_node(world, 2);
+	world_settle(world, 30000);
+	web = incident_of(core_state(world_core(world, 1)), 2)->vms[1];
+	CU_ASSERT(web->ready_ms && web->forecast &&
+		  web->forecast->ms == field_number(outage_in(row, 1), "total_ms"));
+	world_free(world);
+}
+
+static void test_admission_by_domain(void)
+{
+	struct world *world = begin(3, "nfs");
+
+	world_set_node(world, "n1", "domain", "rack");
+	world_set_node(world, "n2", "domain", "rack");
+	world_set_cluster(world, "placement.admission", "refuse");
+	world_set_cluster(world, "placement.failure_unit", "domain");
+	CU_ASSERT(strstr(world_set(world, "web", "owners", "n1,n2"), "n1 and n2 failed") != NULL);
+	world_set_cluster(world, "placement.failure_unit", "node");
+	CU_ASSERT_STRING_EQUAL(world_set(world, "web", "owners", "n1,n2"), "");
+	world_free(world);
+}
+
+UNIT_MAIN("clusterd/control/survives",
+	  { "witness", test_witness },
+	  { "volumes", test_volumes },
+	  { "planned-work", test_planned_work },
+	  { "times", test_times },
+	  { "admission-by-domain", test_admission_by_domain })
