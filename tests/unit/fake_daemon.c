@@ -80,13 +80,16 @@ static bool covers(const json_t *request, json_t *expected)
 	return true;
 }
 
+/* The script is over but for its last AGAIN, so a test may kill the client during a request. */
+static bool is_only_polled;
+
 void fake_daemon_reply(int fd, const json_t *id, int seq, const char *rest)
 {
 	_cleanup_(freep) char *number = json_dumps(id, JSON_ENCODE_ANY);
 	_cleanup_(freep) char *record = mem_printf("{\"id\":%s,\"seq\":%d,%s", number, seq, rest);
 
 	if (send(fd, record, strlen(record), MSG_NOSIGNAL) < 0)
-		_exit(20);
+		_exit(is_only_polled ? FAKE_DAEMON_SCRIPT_END : 20);
 }
 
 /* Answers one request. False if the connection ends. */
@@ -164,6 +167,7 @@ static const struct exchange *serve(int fd, const struct exchange *script, bool 
 			continue;
 		if (is_again(script) && fits(script + 1, record, (size_t)n))
 			script++;
+		is_only_polled = is_over(script) && fits(script - 1, record, (size_t)n);
 		if (is_again(script))
 			go_on = serve_request(fd, script - 1, record, (size_t)n, ret_wrong);
 		else
