@@ -43,8 +43,8 @@ done_ ctl vm set db back=1s
 has "the incident" 'LATE for its back=1s' "$(ctl incident show)"
 done_ ctl vm set db back=none
 bring_to db n3
-cause power/n3 'goes-on 2 0'
 equal "the remedy" 'clusterctl settings set fence.self yes' "$(remedy_of power/n3)"
+cause power/n3 'goes-on 2 0'
 arm_nodes
 bring_to db n3
 cause power/n3 'goes-on 1 1'
