@@ -26,6 +26,7 @@ lab start n3
 until_true "all are up" all_up
 
 note "each question in a page has an answer"
+ctl node set n1 failure_domain=rack1 >/dev/null
 questions=$(python3 "$lab_home/lib/guide_questions.py" "$doc"/*.md)
 (($(wc -l <<<"$questions") >= 20)) || fail "there are few questions in the pages: $questions"
 while read -ru 4 question; do
