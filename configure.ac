@@ -48,6 +48,9 @@ GNUTLS_LIBS="$GNUTLS_LIBS $NETTLE_LIBS"
 CLUSTERD_LIBRARY([ISCSI],     [libiscsi],           [libiscsi-dev])
 CLUSTERD_LIBRARY([BLKID],     [blkid],              [libblkid-dev])
 CLUSTERD_LIBRARY([NBD],       [libnbd >= 1.14],     [libnbd-dev])
+CLUSTERD_LIBRARY([XXHASH],    [libxxhash >= 0.8],   [libxxhash-dev])
+# Each program that writes the images of a backup store also sums their blocks.
+NBD_LIBS="$NBD_LIBS $XXHASH_LIBS"
 CLUSTERD_LIBRARY([MHD],       [libmicrohttpd],      [libmicrohttpd-dev])
 CLUSTERD_LIBRARY([ZLIB],      [zlib],               [zlib1g-dev])
 CLUSTERD_LIBRARY([CUNIT],     [cunit],              [libcunit1-dev])

@@ -296,6 +296,11 @@ unit_tests += tests/unit/agents/backup/test_agent
 tests_unit_agents_backup_test_agent_SOURCES = tests/unit/agents/backup/test_agent.c \
 	tests/unit/agents/backup/scene.c tests/unit/agents/backup/scene.h
 EXTRA_tests_unit_agents_backup_test_agent_DEPENDENCIES = %D%/clusterd-agent-backup
+unit_tests += tests/unit/agents/backup/test_format
+tests_unit_agents_backup_test_format_SOURCES = tests/unit/agents/backup/test_format.c \
+	tests/unit/agents/backup/scene.c tests/unit/agents/backup/scene.h
+tests_unit_agents_backup_test_format_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=statvfs
+EXTRA_tests_unit_agents_backup_test_format_DEPENDENCIES = %D%/clusterd-agent-backup
 EXTRA_DIST += \
 	%D%/README.md \
 	tests/agents/agents.py \

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "backup/chain.h"
+#include "backup/join.h"
+#include "backup/pin.h"
 #include "backup/remove.h"
 #include "base/mem.h"
 #include "file/file.h"
@@ -31,7 +33,8 @@ static void decide(const struct backup_catalogue *catalogue, struct fate *fates)
 	for (size_t i = catalogue->n; i-- > 0;) {
 		const struct backup_point *point = catalogue->points[i];
 
-		if (fates[i].heirs > 1 || point->flaw)
+		if (fates[i].heirs > 1 || point->flaw ||
+		    (fates[i].goes && backup_pin_read(point).is_pinned))
 			fates[i].goes = false;
 		for (size_t k = 0; k < point->n_disks; k++) {
 			size_t at = find_parent(catalogue, i, point->disks[k].parent);
@@ -73,7 +76,8 @@ static int join_all(const struct backup_catalogue *catalogue, const struct fate 
 			size_t n = images_to_join(catalogue, fates, i, &point->disks[k]);
 
 			if (n > 1)
-				r = backup_join(point, point->disks[k].target, n, progress, why);
+				r = backup_join_going(catalogue, point, point->disks[k].target, n,
+						      progress, why);
 		}
 	}
 	return r;

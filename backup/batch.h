@@ -9,8 +9,8 @@
 
 /*
  * Removes the points whose candidates, with the same index, are not kept. One stays if it has a
- * flaw, if a damaged image is built on it, or if several are, which would each get its data. After
- * -ENOSPC those are gone that nothing needs; after any other error, all may be there.
+ * flaw or a pin, if a damaged image is built on it, or if several are, which would each get its
+ * data. After -ENOSPC those are gone that nothing needs; after other errors, all may be there.
  */
 int backup_remove_batch(const struct backup_catalogue *catalogue,
 			const struct backup_candidate *candidates,

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "backup/chain.h"
+#include "backup/pin.h"
 
 uint64_t backup_local_seconds(uint64_t at_ms)
 {
@@ -22,6 +23,7 @@ struct backup_candidate backup_candidate_of(const struct backup_point *point, co
 					  .for_replica = point->for_replica,
 					  .is_scheduled = backup_point_may_be_scheduled(point),
 					  .is_foreign = backup_point_is_foreign(point, cluster),
+					  .is_pinned = backup_pin_read(point).is_pinned,
 					  .is_partial = backup_point_is_partial(point) };
 }
 

@@ -24,9 +24,28 @@ struct backup_chain {
  */
 int backup_chain_read(const struct backup_point *point, const char *target,
 		      struct backup_chain *ret, struct buf *why);
+/*
+ * The same for a salvage: a file may have any length, and the chain ends above the first image that
+ * QEMU must not open. It may have no image at all.
+ */
+void backup_chain_read_rest(const struct backup_point *point, const char *target,
+			    struct backup_chain *ret);
 void backup_chain_free(struct backup_chain *chain);
 
-/* Opens the disk for reading. */
+/* How a program of QEMU reads the disk as the guest saw it. */
+struct backup_source {
+	char *name;
+	char *object; /* the argument of --object (keys.h); NULL: it needs none */
+};
+
+int backup_chain_source(const struct backup_chain *chain, struct backup_source *ret,
+			struct buf *why);
+void backup_source_free(struct backup_source *source);
+
+/* Opens the images for reading. Those of an encrypted disk show its inner image (encrypted.h). */
+int backup_chain_open_stored(const struct backup_chain *chain, struct backup_image **ret,
+			     struct buf *why);
+/* Opens the disk as the guest saw it. */
 int backup_chain_open(const struct backup_chain *chain, struct backup_image **ret, struct buf *why);
 
 /* Reads the chains of all of its disks. */

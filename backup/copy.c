@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/copy.h"
 
+#include <errno.h>
 #include <libnbd.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "backup/blocks.h"
+#include "backup/encrypted.h"
+#include "backup/map.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "process/clock.h"
 
 enum {
-	RUN_MAX = 64,		 /* clusters that are read at once */
+	RUN_MAX = 32,		 /* clusters that are read at once */
+	WRITES_MAX = 8,		 /* that the store works on while the next run is read */
 	FLUSH_BYTES = 256 << 20, /* so that the last flush does not look like a store that hangs */
 	NAP_MS = 200,
 	/* A copy that rests also takes smaller steps: a guest's flush may have to wait for one. */
@@ -27,11 +34,34 @@ struct pass {
 	uint8_t *now, *before;		     /* the content of a run */
 	uint64_t due_us, unflushed;
 	uint64_t awake_us; /* it has worked since then */
+	bool is_in_place;
+	FILE *written; /* a struct written for each whole cluster; NULL: nobody needs these */
 };
 
-static uint64_t clusters_in(uint64_t bytes)
+/* A cluster is summed while it is in memory. QEMU chooses its block, which is looked up later. */
+struct written {
+	uint64_t cluster, sum;
+};
+
+static void pass_free(struct pass *pass)
 {
-	return (bytes + BACKUP_CLUSTER - 1) / BACKUP_CLUSTER;
+	backup_image_free(pass->target);
+	free(pass->source_data);
+	free(pass->backing_data);
+	free(pass->now);
+	free(pass->before);
+	if (pass->written)
+		fclose(pass->written);
+}
+
+static struct pass pass_of(const struct backup_copy *copy)
+{
+	return (struct pass){ .copy = copy,
+			      .source_data = backup_clusters_new(copy->source->size),
+			      .backing_data = backup_clusters_new(copy->source->size),
+			      .now = mem_array(RUN_MAX, BACKUP_CLUSTER),
+			      .before = mem_array(RUN_MAX, BACKUP_CLUSTER),
+			      .awake_us = clock_us() };
 }
 
 /* The disk may end within a cluster. */
@@ -52,7 +82,7 @@ int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, str
 {
 	_cleanup_(freep) uint8_t *data = backup_clusters_new(copy->source->size);
 	int r = backup_image_mark(copy->source, BACKUP_EXTENTS_DATA, data, copy->progress, why);
-	uint64_t all = clusters_in(copy->source->size), bytes = 0;
+	uint64_t all = backup_clusters_in(copy->source->size), bytes = 0;
 
 	if (r < 0)
 		return r;
@@ -68,6 +98,8 @@ static enum deed deed_unread(const struct pass *pass, uint64_t index)
 {
 	if (is_read(pass->copy, pass->source_data, index))
 		return COPY;
+	if (pass->is_in_place && !backup_clusters_has(pass->copy->changed, index))
+		return SKIP;
 	return !backup_clusters_has(pass->source_data, index) &&
 			       backup_clusters_has(pass->backing_data, index)
 		       ? ZERO
@@ -112,6 +144,35 @@ void backup_copy_rest(unsigned int duty_percent, uint64_t *awake_us)
 	*awake_us = clock_us();
 }
 
+/* Waits until all data is sent, so that its buffer is free, and at most n writes are open. */
+static int await_writes(struct nbd_handle *nbd, int n)
+{
+	int64_t cookie;
+
+	while (nbd_aio_get_direction(nbd) & LIBNBD_AIO_DIRECTION_WRITE || !nbd_aio_is_ready(nbd) ||
+	       nbd_aio_in_flight(nbd) > n)
+		if (nbd_poll(nbd, -1) < 0)
+			return -1;
+	while ((cookie = nbd_aio_peek_command_completed(nbd)) > 0)
+		if (nbd_aio_command_completed(nbd, (uint64_t)cookie) < 0)
+			return -1;
+	return 0;
+}
+
+static int write_run(struct pass *pass, uint64_t first, const uint8_t *data, size_t len)
+{
+	struct nbd_handle *nbd = pass->target->nbd;
+
+	/* After an error here, the sums are read from the image. */
+	for (uint64_t i = 0; pass->written && i < len / BACKUP_CLUSTER; i++)
+		fwrite(&(struct written){ first + i, backup_block_sum(data + i * BACKUP_CLUSTER) },
+		       sizeof(struct written), 1, pass->written);
+	pass->unflushed += len;
+	if (nbd_aio_pwrite(nbd, data, len, first * BACKUP_CLUSTER, NBD_NULL_COMPLETION, 0) < 0)
+		return -1;
+	return await_writes(nbd, is_gentle(pass->copy) ? 0 : WRITES_MAX);
+}
+
 static int put_run(struct pass *pass, enum deed deed, uint64_t first, uint64_t n,
 		   const uint8_t *data, struct buf *why)
 {
@@ -121,12 +182,8 @@ static int put_run(struct pass *pass, enum deed deed, uint64_t first, uint64_t n
 
 	if (deed == SKIP)
 		return 0;
-	if (deed == ZERO) {
-		r = nbd_zero(nbd, len, first * BACKUP_CLUSTER, 0);
-	} else {
-		r = nbd_pwrite(nbd, data, len, first * BACKUP_CLUSTER, 0);
-		pass->unflushed += len;
-	}
+	r = deed == ZERO ? nbd_zero(nbd, len, first * BACKUP_CLUSTER, 0)
+			 : write_run(pass, first, data, len);
 	if (r == 0 &&
 	    pass->unflushed >= (is_gentle(pass->copy) ? GENTLE_FLUSH_BYTES : FLUSH_BYTES)) {
 		pass->unflushed = 0;
@@ -166,7 +223,7 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 	if (nbd_pread(copy->source->nbd, pass->now, len, first * BACKUP_CLUSTER, 0) < 0)
 		return backup_image_fail(copy->source, why);
 	/* The target shows its backing file wherever it has not been written yet. */
-	if (*copy->backing && !copy->changed &&
+	if (!copy->changed && *copy->backing &&
 	    nbd_pread(pass->target->nbd, pass->before, len, first * BACKUP_CLUSTER, 0) < 0)
 		return backup_image_fail(pass->target, why);
 	for (uint64_t i = 0; i < n; i++)
@@ -185,16 +242,16 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 static int copy_all(struct pass *pass, struct buf *why)
 {
 	const struct backup_copy *copy = pass->copy;
-	uint64_t all = clusters_in(copy->source->size);
+	uint64_t all = backup_clusters_in(copy->source->size);
 	uint64_t most = is_gentle(copy) ? GENTLE_RUN_MAX : RUN_MAX;
 	int r = backup_image_mark(copy->source, BACKUP_EXTENTS_DATA, pass->source_data,
 				  copy->progress, why);
 
-	if (r == 0 && *copy->backing)
+	if (r == 0 && (pass->is_in_place || *copy->backing))
 		r = backup_image_mark(pass->target, BACKUP_EXTENTS_DATA, pass->backing_data,
 				      copy->progress, why);
 	if (copy->rate && copy->rate / 8 < most * BACKUP_CLUSTER)
-		most = clusters_in(copy->rate / 8 + 1);
+		most = backup_clusters_in(copy->rate / 8 + 1);
 	for (uint64_t i = 0, end, in_source = 0, in_backing = 0; r == 0; i = end) {
 		enum deed deed;
 
@@ -209,7 +266,9 @@ static int copy_all(struct pass *pass, struct buf *why)
 		r = deed == COPY ? copy_run(pass, i, end - i, why)
 				 : put_run(pass, deed, i, end - i, NULL, why);
 	}
-	return r;
+	if (r == 0 && await_writes(pass->target->nbd, 0) < 0)
+		return backup_image_fail(pass->target, why);
+	return r ?: backup_image_finish(pass->target, why);
 }
 
 static void on_summed(void *context, uint64_t bytes)
@@ -220,23 +279,80 @@ static void on_summed(void *context, uint64_t bytes)
 	backup_copy_rest(pass->copy->duty_percent, &pass->awake_us);
 }
 
+/* The sums of a huge disk would not fit into memory. */
+static FILE *open_nameless(const char *beside)
+{
+	_cleanup_(freep) char *path = backup_path_scratch(beside);
+	FILE *file = fopen(path, "w+xe");
+
+	unlink(path);
+	return file;
+}
+
+static int place_sums(struct pass *pass, struct backup_blocks *blocks)
+{
+	_cleanup_(backup_map_freep) struct backup_map *map = NULL;
+	struct written one;
+	int r;
+
+	if (!pass->written || fseek(pass->written, 0, SEEK_SET) < 0 || ferror(pass->written))
+		return 0;
+	r = backup_map_open(pass->copy->path, &map);
+	while (r == 0 && fread(&one, sizeof(one), 1, pass->written) == 1) {
+		uint64_t block = backup_map_block(map, one.cluster);
+
+		r = block && block < map->blocks ? backup_blocks_set(blocks, block, one.sum) : -EIO;
+		backup_progress_step(pass->copy->progress, 0);
+	}
+	return r;
+}
+
+static int sum_image(struct pass *pass, struct backup_sum *ret)
+{
+	_cleanup_(backup_blocks_freep) struct backup_blocks *blocks = NULL;
+	const struct backup_progress resting = { on_summed, pass };
+	int r;
+
+	if (!pass->copy->has_block_sums)
+		return backup_sum_file(pass->copy->path, &resting, ret);
+	r = backup_blocks_edit(pass->copy->path, &blocks) ?: place_sums(pass, blocks);
+	return r ?: backup_blocks_finish(blocks, &resting, ret);
+}
+
 int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, struct buf *why)
 {
-	_cleanup_(backup_image_freep) struct backup_image *target = NULL;
-	_cleanup_(freep) uint8_t *source_data = backup_clusters_new(copy->source->size);
-	_cleanup_(freep) uint8_t *backing_data = backup_clusters_new(copy->source->size);
-	_cleanup_(freep) uint8_t *now = mem_array(RUN_MAX, BACKUP_CLUSTER);
-	_cleanup_(freep) uint8_t *before = mem_array(RUN_MAX, BACKUP_CLUSTER);
-	uint64_t awake_us = clock_us();
-	int r = backup_image_create(copy->path, copy->backing, copy->source->size, &target, why);
-	struct pass pass = { copy, target, source_data, backing_data, now, before, 0, 0, awake_us };
+	_cleanup_(pass_free) struct pass pass = pass_of(copy);
+	uint64_t size = copy->source->size;
+	int r = copy->encryption
+			? backup_encrypted_create(copy->path, copy->backing, size, copy->encryption,
+						  &pass.target, why)
+			: backup_image_create(copy->path, copy->backing, size, &pass.target, why);
 
-	if (r == 0)
-		r = copy_all(&pass, why);
-	if (r == 0)
-		r = backup_image_finish(target, why);
 	if (r < 0)
 		return r;
-	r = backup_sum_file(copy->path, &(struct backup_progress){ on_summed, &pass }, ret_sum);
+	if (copy->has_block_sums && !copy->encryption)
+		pass.written = open_nameless(copy->path);
+	r = copy_all(&pass, why);
+	if (r < 0)
+		return r;
+	r = sum_image(&pass, ret_sum);
+	return r < 0 ? backup_fail_at(why, r, copy->path) : 0;
+}
+
+int backup_copy_onto(const struct backup_copy *copy, struct backup_blocks *blocks, struct buf *why)
+{
+	_cleanup_(pass_free) struct pass pass = pass_of(copy);
+	int r = backup_image_edit(copy->path, copy->path, NULL, &pass.target, why);
+
+	if (r < 0)
+		return r;
+	if (pass.target->size != copy->source->size)
+		return backup_fail(why, -EBADMSG, "the size of %s has changed", copy->path);
+	pass.is_in_place = true;
+	pass.written = open_nameless(copy->path);
+	r = copy_all(&pass, why);
+	if (r < 0)
+		return r;
+	r = place_sums(&pass, blocks);
 	return r < 0 ? backup_fail_at(why, r, copy->path) : 0;
 }

@@ -16,6 +16,8 @@ struct backup_copy {
 	/* It counts what is read from the source. */
 	const struct backup_progress *progress;
 	unsigned int duty_percent; /* the share of its time in which it works; 0 = all */
+	bool has_block_sums;	   /* the image is for a point of format 2 */
+	const struct backup_encryption *encryption; /* NULL: the source is stored as it is */
 };
 
 /*
@@ -29,5 +31,12 @@ void backup_copy_rest(unsigned int duty_percent, uint64_t *awake_us);
 int backup_copy_measure(const struct backup_copy *copy, uint64_t *ret_bytes, struct buf *why);
 /* The new image is durable afterwards. It is left behind on failure. */
 int backup_copy_run(const struct backup_copy *copy, struct backup_sum *ret_sum, struct buf *why);
+
+/*
+ * Writes the changed clusters, and no others, into the image that is at the path already. `backing`
+ * does not count. The blocks that hold them get their sums.
+ */
+struct backup_blocks;
+int backup_copy_onto(const struct backup_copy *copy, struct backup_blocks *blocks, struct buf *why);
 
 #endif

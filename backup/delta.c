@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/delta.h"
 
+#include <errno.h>
 #include <libnbd.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "backup/chain.h"
 #include "backup/image.h"
+#include "backup/map.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 
@@ -69,32 +72,116 @@ void backup_delta_free(struct backup_delta *delta)
 	free(delta);
 }
 
-int backup_delta_open(const struct backup_point *point, const struct backup_point *base,
-		      const char *target, const struct backup_progress *progress,
+typedef int chain_opener(const struct backup_chain *chain, struct backup_image **ret,
+			 struct buf *why);
+
+static int open_both(const struct fork *fork, chain_opener *open_chain, struct backup_delta *delta,
+		     struct buf *why)
+{
+	int r = open_chain(&fork->now, &delta->now, why);
+
+	if (r == 0 && fork->before.n)
+		r = open_chain(&fork->before, &delta->before, why);
+	if (r == 0)
+		delta->clusters = backup_clusters_new(
+			MAX(delta->now->size, delta->before ? delta->before->size : 0));
+	return r;
+}
+
+static int open_stored(const struct fork *fork, const struct backup_progress *progress,
+		       struct backup_delta *delta, struct buf *why)
+{
+	int r = open_both(fork, backup_chain_open_stored, delta, why);
+
+	if (r == 0)
+		r = backup_image_mark_top(delta->now, fork->n_now, delta->clusters, progress, why);
+	if (r == 0 && fork->n_before)
+		r = backup_image_mark_top(delta->before, fork->n_before, delta->clusters, progress,
+					  why);
+	return r;
+}
+
+/* Both points have versions of one inner image. A cluster differs only if its block does. */
+static int mark_by_inner_maps(const struct fork *fork, const struct backup_progress *progress,
+			      struct backup_delta *delta, struct buf *why)
+{
+	_cleanup_(backup_delta_freep) struct backup_delta *stored = mem_new(struct backup_delta);
+	_cleanup_(backup_map_freep) struct backup_map *now = NULL, *before = NULL;
+	int r = open_stored(fork, progress, stored, why);
+
+	if (r < 0)
+		return r;
+	r = backup_map_open_within(stored->now, &now)
+		    ?: backup_map_open_within(stored->before, &before);
+	for (uint64_t at = 0; r == 0 && at < backup_clusters_in(delta->now->size); at++) {
+		uint64_t block = backup_map_block(now, at);
+
+		if (block != backup_map_block(before, at) ||
+		    (block && block < now->blocks && backup_clusters_has(stored->clusters, block)))
+			backup_clusters_put(delta->clusters, at);
+		if (at % BACKUP_TABLE_CLUSTERS == 0)
+			backup_progress_step(progress, 0);
+		if (backup_map_table(now, at) == BACKUP_BLOCK_NONE &&
+		    backup_map_table(before, at) == BACKUP_BLOCK_NONE)
+			at |= BACKUP_TABLE_CLUSTERS - 1;
+		r = now->error ?: before->error;
+	}
+	return r < 0 ? backup_fail(why, r, "the tables of the encrypted image in %s cannot be read",
+				   fork->now.images[0])
+		     : 0;
+}
+
+static int open_decrypted(const struct fork *fork, const char *target,
+			  const struct backup_progress *progress, struct backup_delta *delta,
+			  struct buf *why)
+{
+	int r = open_both(fork, backup_chain_open, delta, why);
+
+	if (r < 0)
+		return r;
+	if (delta->now->size != backup_point_disk(fork->now.points[0], target)->size)
+		return backup_fail(why, -EBADMSG, "the encrypted image in %s has a wrong size",
+				   fork->now.images[0]);
+	if (fork->n_now < fork->now.n)
+		return mark_by_inner_maps(fork, progress, delta, why);
+	r = backup_image_mark(delta->now, BACKUP_EXTENTS_DATA, delta->clusters, progress, why);
+	if (r == 0 && delta->before)
+		r = backup_image_mark(delta->before, BACKUP_EXTENTS_DATA, delta->clusters, progress,
+				      why);
+	return r;
+}
+
+static int open_delta(const struct backup_point *point, const struct backup_point *base,
+		      const char *target, bool decrypts, const struct backup_progress *progress,
 		      struct backup_delta **ret, struct buf *why)
 {
 	_cleanup_(backup_delta_freep) struct backup_delta *delta = mem_new(struct backup_delta);
 	_cleanup_(fork_free) struct fork fork = { 0 };
 	int r = fork_read(point, base, target, &fork, why);
-	uint64_t size;
 
 	if (r == 0)
-		r = backup_chain_open(&fork.now, &delta->now, why);
-	if (r == 0 && fork.before.n)
-		r = backup_chain_open(&fork.before, &delta->before, why);
-	if (r < 0)
-		return r;
-	size = delta->now->size;
-	if (delta->before && delta->before->size > size)
-		size = delta->before->size;
-	delta->clusters = backup_clusters_new(size);
-	r = backup_image_mark_top(delta->now, fork.n_now, delta->clusters, progress, why);
-	if (r == 0 && fork.n_before)
-		r = backup_image_mark_top(delta->before, fork.n_before, delta->clusters, progress,
-					  why);
+		r = decrypts ? open_decrypted(&fork, target, progress, delta, why)
+			     : open_stored(&fork, progress, delta, why);
 	if (r == 0)
 		*ret = steal_ptr(delta);
 	return r;
+}
+
+int backup_delta_open(const struct backup_point *point, const struct backup_point *base,
+		      const char *target, const struct backup_progress *progress,
+		      struct backup_delta **ret, struct buf *why)
+{
+	bool decrypts =
+		backup_point_is_encrypted(point) || (base && backup_point_is_encrypted(base));
+
+	return open_delta(point, base, target, decrypts, progress, ret, why);
+}
+
+int backup_delta_open_stored(const struct backup_point *point, const struct backup_point *base,
+			     const char *target, const struct backup_progress *progress,
+			     struct backup_delta **ret, struct buf *why)
+{
+	return open_delta(point, base, target, false, progress, ret, why);
 }
 
 /* The next clusters that may differ, from *at on; returns their bytes, or 0 at the end. */

@@ -26,6 +26,10 @@ struct backup_delta;
 int backup_delta_open(const struct backup_point *point, const struct backup_point *base,
 		      const char *target, const struct backup_progress *progress,
 		      struct backup_delta **ret, struct buf *why);
+/* The same for what the images store, which needs no key (encrypted.h). */
+int backup_delta_open_stored(const struct backup_point *point, const struct backup_point *base,
+			     const char *target, const struct backup_progress *progress,
+			     struct backup_delta **ret, struct buf *why);
 void backup_delta_free(struct backup_delta *delta);
 DEFINE_CLEANUP(struct backup_delta *, backup_delta_free);
 

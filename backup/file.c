@@ -101,6 +101,14 @@ char *backup_path_unique(const char *stem)
 	return mem_printf("%s.%08x%08x", stem, arc4random(), arc4random());
 }
 
+char *backup_path_scratch(const char *beside)
+{
+	_cleanup_(freep) char *above = file_path_above(beside);
+	_cleanup_(freep) char *stem = mem_printf("%s/" BACKUP_SCRATCH, above);
+
+	return backup_path_unique(stem);
+}
+
 static int compare_names(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);

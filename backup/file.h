@@ -40,6 +40,9 @@ int backup_file_write_json(const char *path, const json_t *json);
 bool backup_is_directory(const char *path);
 /* The stem with a random ending, for the caller to free. */
 char *backup_path_unique(const char *stem);
+/* The same for a temporary file beside a file of a point. The next removal deletes leftovers. */
+#define BACKUP_SCRATCH ".joined"
+char *backup_path_scratch(const char *beside);
 /* Appends the names in a directory, sorted. -E2BIG: it has more than BACKUP_NAMES_MAX. */
 enum { BACKUP_NAMES_MAX = 100000 };
 int backup_directory_list(const char *path, struct argv *names);

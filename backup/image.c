@@ -105,24 +105,27 @@ become_server(const struct argv *words, int listener, int errors_fd, pid_t paren
 	_exit(127);
 }
 
+const char *backup_image_reason(const char *said)
+{
+	const char *end = strstr(said, "}': ");
+
+	return end ? end + strlen("}': ") : said;
+}
+
 int backup_image_fail(const struct backup_image *image, struct buf *why)
 {
 	char said[4096] = "";
 	int error = nbd_get_errno() ?: EIO;
 	ssize_t n = pread(image->errors_fd, said, sizeof(said) - 1, 0);
-	const char *reason = said;
 
 	if (error == ENOSPC && image->is_written)
 		return backup_fail_at(why, -error, image->label);
 	for (ssize_t i = 0; i < n; i++)
 		if (said[i] < ' ' || said[i] > '~')
 			said[i] = ' ';
-	/* The reason follows the image's name, which is long. */
-	if (strstr(said, "}': "))
-		reason = strstr(said, "}': ") + 4;
 	return backup_fail(why, -EIO, "%s cannot be %s: %.*s", image->label,
 			   image->is_written ? "written" : "read", ERRORS_MAX,
-			   n > 0 ? reason : strerror(error));
+			   n > 0 ? backup_image_reason(said) : strerror(error));
 }
 
 static int serve(struct backup_image *image, const struct argv *words, const char *bitmap,
@@ -166,8 +169,8 @@ static struct backup_image *image_new(const char *label, bool is_written)
 	return image;
 }
 
-int backup_image_open(const char *name, const char *label, const char *bitmap,
-		      struct backup_image **ret, struct buf *why)
+static int open_for_reading(const char *name, const char *label, const char *bitmap,
+			    const char *object, struct backup_image **ret, struct buf *why)
 {
 	_cleanup_(backup_image_freep) struct backup_image *image = image_new(label, false);
 	_cleanup_(argv_free) struct argv words = { 0 };
@@ -178,6 +181,8 @@ int backup_image_open(const char *name, const char *label, const char *bitmap,
 	argv_add_all(&words, "qemu-nbd", "--read-only", "--allocation-depth", NULL);
 	if (bitmap)
 		argv_addf(&words, "--bitmap=%s", bitmap);
+	if (object)
+		argv_add_all(&words, "--object", object, NULL);
 	argv_add(&words, name);
 	r = serve(image, &words, bitmap, why);
 	if (r == 0)
@@ -185,36 +190,67 @@ int backup_image_open(const char *name, const char *label, const char *bitmap,
 	return r;
 }
 
-static int make_file(const char *path, const char *backing, uint64_t size, struct buf *why)
+int backup_image_open(const char *name, const char *label, const char *bitmap,
+		      struct backup_image **ret, struct buf *why)
+{
+	return open_for_reading(name, label, bitmap, NULL, ret, why);
+}
+
+int backup_image_open_with(const char *name, const char *label, const char *object,
+			   struct backup_image **ret, struct buf *why)
+{
+	return open_for_reading(name, label, NULL, object, ret, why);
+}
+
+int backup_image_run(const struct argv *words, const char *path, const char *done, struct buf *why)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
-	_cleanup_(argv_free) struct argv words = { 0 };
-	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX + 4096,
+	const struct run run = { .argv = words, .errors_max = ERRORS_MAX + 4096,
 				 .death_signal = SIGKILL };
-	const struct qemu_img_new image = { path, "qcow2", size, .options = "compat=1.1",
-					    .cluster_bytes = BACKUP_CLUSTER,
-					    .unopened_backing = *backing ? backing : NULL };
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), r;
+	int r = run_program(&run, NULL, 0, RUN_FOREVER, &result);
 
-	if (fd < 0)
-		return backup_fail_at(why, -errno, path);
-	close(fd);
-	qemu_img_create(&words, QEMU_IMG_SEARCHED, &image);
-	r = run_program(&run, NULL, 0, RUN_FOREVER, &result);
 	if (r < 0)
 		return backup_fail(why, r, "qemu-img cannot be run: %s", strerror(-r));
 	if (result.exited && result.status == 0)
 		return 0;
 	if (strstr(buf_str(&result.errors), "No space left"))
 		return backup_fail_at(why, -ENOSPC, path);
-	return backup_fail(why, -EIO, "%s cannot be created: %.*s", path,
+	return backup_fail(why, -EIO, "%s cannot be %s: %.*s", path, done,
 			   (int)strcspn(buf_str(&result.errors), "\n"), buf_str(&result.errors));
+}
+
+int backup_image_make(const char *path, const char *backing, uint64_t size, struct buf *why)
+{
+	_cleanup_(argv_free) struct argv words = { 0 };
+	const struct qemu_img_new image = { path, "qcow2", size, .options = "compat=1.1",
+					    .cluster_bytes = BACKUP_CLUSTER,
+					    .unopened_backing = *backing ? backing : NULL };
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return backup_fail_at(why, -errno, path);
+	close(fd);
+	qemu_img_create(&words, QEMU_IMG_SEARCHED, &image);
+	return backup_image_run(&words, path, "created", why);
+}
+
+int backup_image_grow(const char *name, const char *path, const char *object, uint64_t size,
+		      struct buf *why)
+{
+	_cleanup_(argv_free) struct argv words = { 0 };
+
+	argv_add_all(&words, "qemu-img", "resize", "-q", "-f", "qcow2", NULL);
+	if (object)
+		argv_add_all(&words, "--object", object, NULL);
+	argv_add_all(&words, "--", name, NULL);
+	argv_addf(&words, "%" PRIu64, size);
+	return backup_image_run(&words, path, "enlarged", why);
 }
 
 int backup_image_create(const char *path, const char *backing, uint64_t size,
 			struct backup_image **ret, struct buf *why)
 {
-	int r = make_file(path, backing, size, why);
+	int r = backup_image_make(path, backing, size, why);
 
 	return r < 0 ? r : backup_image_reopen(path, ret, why);
 }
@@ -224,34 +260,53 @@ int backup_image_reopen(const char *path, struct backup_image **ret, struct buf 
 	return backup_image_reopen_as(path, "qcow2", ret, why);
 }
 
-static int reopen_with(const char *path, const char *format, const char *cache, const char *discard,
-		       struct backup_image **ret, struct buf *why)
+struct writing {
+	const char *name, *format, *cache, *discard, *object;
+};
+
+static int reopen_with(const char *path, struct writing how, struct backup_image **ret,
+		       struct buf *why)
 {
 	_cleanup_(backup_image_freep) struct backup_image *image = image_new(path, true);
 	_cleanup_(argv_free) struct argv words = { 0 };
 	int r;
 
-	argv_add_all(&words, "qemu-nbd", "--format", format, "--cache", cache, "--discard", discard,
-		     path, NULL);
+	argv_add_all(&words, "qemu-nbd", "--format", how.format, "--cache", how.cache, "--discard",
+		     how.discard, NULL);
+	if (how.object)
+		argv_add_all(&words, "--object", how.object, NULL);
+	argv_add(&words, how.name);
 	r = serve(image, &words, NULL, why);
 	if (r == 0)
 		*ret = steal_ptr(image);
 	return r;
 }
 
+static const char *best_cache(const char *path)
+{
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+
+	return fd >= 0 ? "none" : "writeback";
+}
+
 int backup_image_reopen_as(const char *path, const char *format, struct backup_image **ret,
 			   struct buf *why)
 {
-	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
-	const char *cache = fd >= 0 ? "none" : "writeback";
-
-	closep(&fd);
-	return reopen_with(path, format, cache, "ignore", ret, why);
+	return reopen_with(path, (struct writing){ path, format, best_cache(path), "ignore" }, ret,
+			   why);
 }
 
 int backup_image_reopen_cached(const char *path, struct backup_image **ret, struct buf *why)
 {
-	return reopen_with(path, "qcow2", "writeback", "unmap", ret, why);
+	return reopen_with(path, (struct writing){ path, "qcow2", "writeback", "unmap" }, ret, why);
+}
+
+int backup_image_edit(const char *name, const char *path, const char *object,
+		      struct backup_image **ret, struct buf *why)
+{
+	const struct writing how = { name, "qcow2", best_cache(path), "unmap", object };
+
+	return reopen_with(path, how, ret, why);
 }
 
 int backup_image_finish(struct backup_image *image, struct buf *why)
@@ -285,15 +340,25 @@ void backup_image_free(struct backup_image *image)
 
 /* ---------------------------------------------------------------- extents */
 
+uint64_t backup_clusters_in(uint64_t bytes)
+{
+	return (bytes + BACKUP_CLUSTER - 1) / BACKUP_CLUSTER;
+}
+
 uint8_t *backup_clusters_new(uint64_t size)
 {
 	return mem_array(size / BACKUP_CLUSTER / 8 + 1, 1);
 }
 
+void backup_clusters_put(uint8_t *clusters, uint64_t index)
+{
+	clusters[index / 8] |= (uint8_t)(1 << index % 8);
+}
+
 void backup_clusters_add(uint8_t *clusters, uint64_t offset, uint64_t bytes)
 {
 	for (uint64_t k = offset / BACKUP_CLUSTER; k * BACKUP_CLUSTER < offset + bytes; k++)
-		clusters[k / 8] |= (uint8_t)(1 << k % 8);
+		backup_clusters_put(clusters, k);
 }
 
 bool backup_clusters_has(const uint8_t *clusters, uint64_t index)

@@ -31,6 +31,9 @@ struct backup_image {
 /* Opens for reading. bitmap: a persistent one of the top image, or NULL. */
 int backup_image_open(const char *name, const char *label, const char *bitmap,
 		      struct backup_image **ret, struct buf *why);
+/* The same with the --object that defines its key; NULL: it needs none. */
+int backup_image_open_with(const char *name, const char *label, const char *object,
+			   struct backup_image **ret, struct buf *why);
 /* Makes a qcow2 image on a backing file ("" = none), and opens it for writing. */
 int backup_image_create(const char *path, const char *backing, uint64_t size,
 			struct backup_image **ret, struct buf *why);
@@ -41,17 +44,34 @@ int backup_image_reopen_as(const char *path, const char *format, struct backup_i
 			   struct buf *why);
 /* The same for qcow2 through the page cache, which suits one request at a time; zeros free room. */
 int backup_image_reopen_cached(const char *path, struct backup_image **ret, struct buf *why);
+/* The same for qcow2 by any name of QEMU, within the file at that path; zeros free room. */
+int backup_image_edit(const char *name, const char *path, const char *object,
+		      struct backup_image **ret, struct buf *why);
 /* Ends the writing: the file is complete and durable then. */
 int backup_image_finish(struct backup_image *image, struct buf *why);
 void backup_image_free(struct backup_image *image);
 DEFINE_CLEANUP(struct backup_image *, backup_image_free);
 
+/* The end of an error of QEMU, behind the image's name, which is long. */
+const char *backup_image_reason(const char *said);
 /* Says why the last call of libnbd has failed, and returns its error. */
 int backup_image_fail(const struct backup_image *image, struct buf *why);
 
+/* Runs qemu-img on an image that is not open. `done` is for the error: "created". */
+struct argv;
+int backup_image_run(const struct argv *words, const char *path, const char *done, struct buf *why);
+/* The first half of backup_image_create(). */
+int backup_image_make(const char *path, const char *backing, uint64_t size, struct buf *why);
+/* The first three are as for backup_image_edit(). */
+int backup_image_grow(const char *name, const char *path, const char *object, uint64_t size,
+		      struct buf *why);
+
+/* The last one may be a part of a cluster. */
+uint64_t backup_clusters_in(uint64_t bytes);
 /* A set of an image's clusters, with a bit for each; for the caller to free. */
 uint8_t *backup_clusters_new(uint64_t size);
 void backup_clusters_add(uint8_t *clusters, uint64_t offset, uint64_t bytes);
+void backup_clusters_put(uint8_t *clusters, uint64_t index);
 bool backup_clusters_has(const uint8_t *clusters, uint64_t index);
 /* The first one in the set from that index on, or end. A huge thin disk is mostly gaps. */
 uint64_t backup_clusters_next(const uint8_t *clusters, uint64_t from, uint64_t end);

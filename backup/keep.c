@@ -42,7 +42,8 @@ enum { ONLY_GOOD = 1, ONLY_BACKUPS = 2, ONLY_SCHEDULED = 4, ONLY_COMPLETE = 8, A
 
 static bool takes_a_place(const struct backup_candidate *candidate, unsigned int only)
 {
-	return !candidate->is_foreign && !(only & ONLY_GOOD && !candidate->is_good) &&
+	return !candidate->is_foreign && !candidate->is_pinned &&
+	       !(only & ONLY_GOOD && !candidate->is_good) &&
 	       !(only & ONLY_BACKUPS && candidate->for_replica) &&
 	       !(only & ONLY_COMPLETE && candidate->is_partial) &&
 	       !(only & ONLY_SCHEDULED && !candidate->is_scheduled);
@@ -68,10 +69,40 @@ void backup_keep_choose(const struct retention *retention, struct backup_candida
 			size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		candidates[i].is_kept = i == n - 1 || candidates[i].is_foreign;
+		candidates[i].is_kept =
+			i == n - 1 || candidates[i].is_foreign || candidates[i].is_pinned;
 	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++)
 		for (unsigned int only = 0; only <= ALL_FILTERS; only++)
 			keep_periods(unit, retention->counts[unit], only, candidates, n);
+}
+
+static void keep_first_of_periods(enum retention_unit unit, uint32_t count,
+				  struct backup_candidate *candidates, size_t n)
+{
+	struct backup_candidate *first = NULL;
+	uint64_t last = UINT64_MAX;
+
+	while (count && n-- > 0) {
+		uint64_t period = period_of(unit, candidates[n].local_s, n);
+
+		if (!candidates[n].is_good)
+			continue;
+		if (first && period != last) {
+			first->is_kept = true;
+			count--;
+		}
+		first = &candidates[n];
+		last = period;
+	}
+	if (count && first)
+		first->is_kept = true;
+}
+
+void backup_keep_firsts(const struct retention *retention, struct backup_candidate *candidates,
+			size_t n)
+{
+	for (enum retention_unit unit = 0; unit < RETENTION_UNITS; unit++)
+		keep_first_of_periods(unit, retention->counts[unit], candidates, n);
 }
 
 void backup_keep_defer(struct backup_candidate *candidates, size_t n)

@@ -18,6 +18,7 @@ struct backup_candidate {
 	bool is_scheduled; /* a schedule has made it, or may have */
 	bool is_foreign;  /* a peer has sent it, or another cluster has made it */
 	bool is_partial;  /* it lacks a disk that the guest wrote */
+	bool is_pinned;	  /* it stays, and takes no place */
 };
 
 /*
@@ -29,6 +30,13 @@ struct backup_candidate {
  * and after its loss they are the only copies.
  */
 void backup_keep_choose(const struct retention *retention, struct backup_candidate *candidates,
+			size_t n);
+
+/*
+ * Keeps more, for a vault: the first good one of each period. A later point, which an intruder may
+ * have sent, so never takes the place of an earlier one in its period.
+ */
+void backup_keep_firsts(const struct retention *retention, struct backup_candidate *candidates,
 			size_t n);
 
 /*

@@ -6,8 +6,12 @@
 
 noinst_LIBRARIES += %D%/libbackup.a
 %C%_libbackup_a_SOURCES = \
+	%D%/absorb.c \
+	%D%/absorb.h \
 	%D%/batch.c \
 	%D%/batch.h \
+	%D%/blocks.c \
+	%D%/blocks.h \
 	%D%/candidate.c \
 	%D%/candidate.h \
 	%D%/chain.c \
@@ -20,18 +24,30 @@ noinst_LIBRARIES += %D%/libbackup.a
 	%D%/cluster/seal.h \
 	%D%/copy.c \
 	%D%/copy.h \
+	%D%/damage.c \
+	%D%/damage.h \
 	%D%/delta.c \
 	%D%/delta.h \
 	%D%/draft.c \
 	%D%/draft.h \
+	%D%/encrypted.c \
+	%D%/encrypted.h \
 	%D%/file.c \
 	%D%/file.h \
 	%D%/hold.c \
 	%D%/hold.h \
 	%D%/image.c \
 	%D%/image.h \
+	%D%/join.c \
+	%D%/join.h \
 	%D%/keep.c \
 	%D%/keep.h \
+	%D%/keys.c \
+	%D%/keys.h \
+	%D%/map.c \
+	%D%/map.h \
+	%D%/pin.c \
+	%D%/pin.h \
 	%D%/point.c \
 	%D%/point.h \
 	%D%/qcow2.c \

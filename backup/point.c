@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "backup/encrypted.h"
 #include "backup/file.h"
 #include "backup/qcow2.h"
 #include "base/mem.h"
@@ -41,7 +42,7 @@ void backup_point_free(struct backup_point *point)
 	for (size_t i = 0; i < point->n_disks; i++) {
 		const struct backup_disk *disk = &point->disks[i];
 		char *texts[] = { disk->target, disk->format, disk->parent,
-				  disk->source, disk->top,    disk->next_parent };
+				  disk->source, disk->top,    disk->next_parent, disk->heir };
 
 		for (size_t k = 0; k < ARRAY_SIZE(texts); k++)
 			free(texts[k]);
@@ -88,6 +89,40 @@ char *backup_point_image_path(const struct backup_point *point, const char *targ
 bool backup_point_is_foreign(const struct backup_point *point, const char *cluster)
 {
 	return *point->from || (*point->cluster && strcmp(point->cluster, cluster) != 0);
+}
+
+bool backup_sum_equal(const struct backup_sum *a, const struct backup_sum *b)
+{
+	return a->length == b->length && strcmp(a->sha256, b->sha256) == 0;
+}
+
+bool backup_point_is_encrypted(const struct backup_point *point)
+{
+	return *point->encryption.key_id;
+}
+
+bool backup_encryption_equal(const struct backup_encryption *a, const struct backup_encryption *b)
+{
+	return strcmp(a->key_id, b->key_id) == 0;
+}
+
+uint64_t backup_point_image_size(const struct backup_point *point, const struct backup_disk *disk)
+{
+	return backup_point_is_encrypted(point) ? backup_encrypted_outer_size(disk->size)
+						: disk->size;
+}
+
+struct backup_disk *backup_point_disk_of(const struct backup_point *point,
+					 const struct backup_file *file)
+{
+	for (size_t i = 0; i < point->n_disks; i++) {
+		size_t len = strlen(point->disks[i].target);
+
+		if (strncmp(file->name, point->disks[i].target, len) == 0 &&
+		    strcmp(file->name + len, BACKUP_IMAGE_ENDING) == 0)
+			return &point->disks[i];
+	}
+	return NULL;
 }
 
 bool backup_point_may_be_scheduled(const struct backup_point *point)
@@ -182,6 +217,8 @@ static bool read_files(json_t *files, struct backup_point *point)
 			return false;
 		file->checked_ms = (uint64_t)checked_ms;
 		file->is_damaged = damaged;
+		file->checked_blocks =
+			(uint64_t)json_integer_value(json_object_get(json, "checked_blocks"));
 	}
 	return backup_point_file(point, BACKUP_DEFINITION);
 }
@@ -223,6 +260,20 @@ static void settle_next(struct backup_point *point, struct backup_disk *disk, co
 	}
 }
 
+static bool read_absorbs(json_t *json, const struct backup_point *point, struct backup_disk *disk)
+{
+	const char *heir, *sha256;
+
+	if (!json)
+		return true;
+	if (!point->path || !point->has_block_sums ||
+	    json_unpack(json, "{ss ss}", "heir", &heir, "kept_sha256", &sha256) < 0 ||
+	    !is_name(heir) || !backup_valid_sha256(sha256))
+		return false;
+	disk->heir = mem_strdup(heir);
+	return text_copy(disk->kept_sha256, sizeof(disk->kept_sha256), sha256) == 0;
+}
+
 static bool read_disk(json_t *json, struct backup_point *point)
 {
 	const char *target, *format, *parent, *kind, *source, *top;
@@ -246,6 +297,8 @@ static bool read_disk(json_t *json, struct backup_point *point)
 	disk->source = harmless(source);
 	disk->top = harmless(top);
 	disk->stamp = (uint64_t)json_integer_value(json_object_get(json, "stamp"));
+	if (!read_absorbs(json_object_get(json, "absorbs"), point, disk))
+		return false;
 	if (!next)
 		return true;
 	if (!point->path || json_unpack(next, "{ss}", "parent", &parent) < 0 ||
@@ -292,6 +345,28 @@ static bool read_cluster(const json_t *cluster, struct backup_point *point)
 			    text_copy(point->cluster, sizeof(point->cluster), uuid) == 0);
 }
 
+static bool read_format(json_t *root, struct backup_point *point)
+{
+	json_int_t format = json_integer_value(json_object_get(root, "format")), rounds;
+	struct backup_encryption *encryption = &point->encryption;
+	json_t *json = json_object_get(root, "encryption");
+	_cleanup_(buf_free) struct buf salt = { 0 };
+	const char *key_id, *digits;
+
+	point->has_block_sums = format == BACKUP_FORMAT;
+	if (!json)
+		return format >= 1 && format <= BACKUP_FORMAT;
+	if (!point->has_block_sums ||
+	    json_unpack(json, "{ss ss sI}", "key_id", &key_id, "salt", &digits, "rounds",
+			&rounds) < 0 ||
+	    !backup_valid_sha256(key_id) || rounds < 1 || rounds > SEAL_ROUNDS_MAX ||
+	    seal_from_hex(digits, &salt) < 0 || salt.len != sizeof(encryption->salt))
+		return false;
+	memcpy(encryption->salt, salt.data, salt.len);
+	encryption->rounds = (uint32_t)rounds;
+	return text_copy(encryption->key_id, sizeof(encryption->key_id), key_id) == 0;
+}
+
 static bool read_record(json_t *root, struct backup_point *point)
 {
 	json_int_t job, at_ms, sequence, read_bytes;
@@ -330,8 +405,7 @@ int backup_point_parse(json_t *record, struct backup_point **ret)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = mem_new(struct backup_point);
 
-	if (json_integer_value(json_object_get(record, "format")) != BACKUP_FORMAT ||
-	    !read_record(record, point))
+	if (!read_format(record, point) || !read_record(record, point))
 		return -EBADMSG;
 	*ret = steal_ptr(point);
 	return 0;
@@ -358,7 +432,7 @@ int backup_point_read(const char *path, struct backup_point **ret, struct buf *w
 		return backup_fail(why, -EPROTONOSUPPORT,
 				   "%s has format %lld, which needs a newer version of clusterd",
 				   record, format);
-	if (format != BACKUP_FORMAT || !read_record(root, point))
+	if (!read_format(root, point) || !read_record(root, point))
 		return backup_fail(why, -EBADMSG, "%s is damaged", record);
 	*ret = steal_ptr(point);
 	return 0;
@@ -391,6 +465,9 @@ static json_t *file_json(const struct backup_file *file)
 
 	json_object_set_new(json, "checked_ms", json_integer((json_int_t)file->checked_ms));
 	json_object_set_new(json, "damaged", json_boolean(file->is_damaged));
+	if (file->checked_blocks)
+		json_object_set_new(json, "checked_blocks",
+				    json_integer((json_int_t)file->checked_blocks));
 	return json;
 }
 
@@ -400,10 +477,13 @@ static json_t *disk_json(const struct backup_disk *disk)
 
 	if (next)
 		json_object_set_new(next, "parent", json_string(disk->next_parent));
-	return json_pack("{ss sI ss ss ss ss ss sI so*}", "target", disk->target, "size",
+	return json_pack("{ss sI ss ss ss ss ss sI so* so*}", "target", disk->target, "size",
 			 (json_int_t)disk->size, "format", disk->format, "parent", disk->parent,
 			 "kind", kinds[disk->kind], "source", disk->source, "top", disk->top,
-			 "stamp", (json_int_t)disk->stamp, "next", next);
+			 "stamp", (json_int_t)disk->stamp, "next", next, "absorbs",
+			 disk->heir ? json_pack("{ss ss}", "heir", disk->heir, "kept_sha256",
+						disk->kept_sha256)
+				    : NULL);
 }
 
 /* NULL: a text is not UTF-8. */
@@ -424,7 +504,8 @@ static json_t *point_json(const struct backup_point *point)
 		r |= json_object_set_new(files, point->files[i].name, file_json(&point->files[i]));
 	if (r)
 		return NULL;
-	return json_pack("{si ss ss sI sI sI sb ss sI sO sO sO so}", "format", BACKUP_FORMAT, "vm",
+	return json_pack("{si ss ss sI sI sI sb ss sI sO sO sO so}", "format",
+			 point->has_block_sums ? BACKUP_FORMAT : 1, "vm",
 			 point->vm, "uuid", point->uuid, "job", (json_int_t)point->job, "at_ms",
 			 (json_int_t)point->at_ms, "sequence", (json_int_t)point->sequence,
 			 "frozen", point->frozen, "kind", kinds[point->kind], "read_bytes",
@@ -436,10 +517,20 @@ static json_t *point_json(const struct backup_point *point)
 				 : json_null());
 }
 
+static json_t *encryption_json(const struct backup_encryption *encryption)
+{
+	_cleanup_(freep) char *salt = seal_to_hex(encryption->salt, sizeof(encryption->salt));
+
+	return json_pack("{ss ss sI}", "key_id", encryption->key_id, "salt", salt, "rounds",
+			 (json_int_t)encryption->rounds);
+}
+
 json_t *backup_point_json(const struct backup_point *point)
 {
 	json_t *root = point_json(point);
 
+	if (root && backup_point_is_encrypted(point))
+		json_object_set_new(root, "encryption", encryption_json(&point->encryption));
 	if (root && point->for_replica)
 		json_object_set_new(root, "for_replica", json_true());
 	if (root && point->by_hand)

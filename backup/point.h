@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "backup/cluster/seal.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 
@@ -25,7 +26,7 @@
 #define BACKUP_IMAGE_ENDING ".qcow2"
 
 enum {
-	BACKUP_FORMAT = 1,
+	BACKUP_FORMAT = 2, /* the highest one that is read */
 	BACKUP_NAME_MAX = 128,
 	BACKUP_DISKS_MAX = 256,
 	BACKUP_SHA256_SIZE = 65, /* in hexadecimal digits, with the zero byte */
@@ -36,9 +37,19 @@ enum {
 enum backup_kind { BACKUP_FULL, BACKUP_COMPARED, BACKUP_TRACKED };
 const char *backup_kind_name(enum backup_kind kind);
 
+/* For an image with block sums (blocks.h), this has the SHA-256 of these. */
 struct backup_sum {
 	uint64_t length;
 	char sha256[BACKUP_SHA256_SIZE];
+};
+
+bool backup_sum_equal(const struct backup_sum *a, const struct backup_sum *b);
+
+/* How the key comes from the passphrase (cluster/seal.h). */
+struct backup_encryption {
+	char key_id[BACKUP_SHA256_SIZE]; /* the SHA-256 of the key; "" = the point is plain */
+	uint8_t salt[SEAL_SALT_BYTES];
+	uint32_t rounds;
 };
 
 struct backup_file {
@@ -46,6 +57,7 @@ struct backup_file {
 	struct backup_sum sum;
 	uint64_t checked_ms; /* when it was last compared with its sum … */
 	bool is_damaged;     /* … and whether it differed */
+	uint64_t checked_blocks; /* how far an unfinished check of block sums has come */
 };
 
 struct backup_disk {
@@ -59,6 +71,9 @@ struct backup_disk {
 	/* The image that is about to replace this one (remove.h); NULL = none. */
 	char *next_parent;
 	struct backup_sum next_sum;
+	/* The point whose data this image is absorbing (absorb.h); NULL = none. */
+	char *heir;
+	char kept_sha256[BACKUP_SHA256_SIZE]; /* of the clusters that the heir still needs */
 };
 
 struct backup_setting {
@@ -83,6 +98,8 @@ struct backup_point {
 	/* Only in a catalogue: why it cannot be read; all below is zero then. NULL: it can. */
 	char *flaw;
 
+	bool has_block_sums; /* it has format 2 */
+	struct backup_encryption encryption;
 	char *vm, *uuid;
 	uint64_t job, at_ms;
 	uint64_t sequence; /* orders a VM's points, whatever the clock said */
@@ -126,6 +143,14 @@ char *backup_point_image_path(const struct backup_point *point, const char *targ
  * same store. Its job is then none of this cluster's, and this cluster's retention leaves it alone.
  */
 bool backup_point_is_foreign(const struct backup_point *point, const char *cluster);
+bool backup_point_is_encrypted(const struct backup_point *point);
+/* Whether both are plain, or have one key. Only then can one be built on the other. */
+bool backup_encryption_equal(const struct backup_encryption *a, const struct backup_encryption *b);
+/* The size of a disk's image, which for an encrypted disk is larger than the disk. */
+uint64_t backup_point_image_size(const struct backup_point *point, const struct backup_disk *disk);
+/* The disk of which that file is the image; NULL: it is another file. */
+struct backup_disk *backup_point_disk_of(const struct backup_point *point,
+					 const struct backup_file *file);
 /* Whether a schedule has made it, or may have. */
 bool backup_point_may_be_scheduled(const struct backup_point *point);
 /* Whether it lacks a disk that the guest wrote. Versions before 0.2.0 do not note that. */

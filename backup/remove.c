@@ -8,17 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/chain.h"
-#include "backup/copy.h"
+#include "backup/join.h"
+#include "backup/pin.h"
 #include "backup/qcow2.h"
 #include "backup/store.h"
-#include "backup/sums.h"
 #include "base/mem.h"
 #include "file/file.h"
 
 #define TRASH ".trash"
-#define MARK ".removing"
-#define JOINED ".joined"
 
 static int delete_entry(const char *path, const struct stat *st, int type, struct FTW *place)
 {
@@ -57,95 +54,6 @@ static void delete_by_prefix(const char *directory, const char *prefix,
 		if (strncmp(names.items[i], prefix, strlen(prefix)) == 0)
 			delete_tree(path, progress);
 	}
-}
-
-/* ---------------------------------------------------------------- joining */
-
-static int write_joined(const struct backup_chain *chain, size_t n, const char *path,
-			const char *backing, const struct backup_progress *progress,
-			struct backup_sum *ret_sum, struct buf *why)
-{
-	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
-	_cleanup_(freep) uint8_t *changed = NULL;
-	int r = backup_chain_open(chain, &source, why);
-
-	if (r < 0)
-		return r;
-	changed = backup_clusters_new(source->size);
-	r = backup_image_mark_top(source, n, changed, progress, why);
-	if (r < 0)
-		return r;
-	return backup_copy_run(&(struct backup_copy){ source, path, backing, changed, 0, progress },
-			       ret_sum, why);
-}
-
-/* The record names both images while one replaces the other; point.c sees which one is there. */
-static int switch_image(const char *point_path, const char *target, const char *joined,
-			const char *parent, const struct backup_sum *sum, struct buf *why)
-{
-	_cleanup_(backup_point_freep) struct backup_point *before = NULL, *after = NULL;
-	_cleanup_(freep) char *image = NULL;
-	struct backup_disk *disk;
-	int r = backup_point_read(point_path, &before, why);
-
-	if (r < 0)
-		return r;
-	disk = backup_point_disk(before, target);
-	if (!disk)
-		return backup_fail(why, -ESTALE, "%s has changed in the meantime", point_path);
-	free(disk->next_parent);
-	disk->next_parent = mem_strdup(parent);
-	disk->next_sum = *sum;
-	r = backup_point_save(before, why);
-	if (r < 0)
-		return r;
-	image = backup_point_image_path(before, target);
-	r = file_rename(joined, image);
-	if (r < 0)
-		return backup_fail_at(why, r, image);
-	r = backup_point_read(point_path, &after, why);
-	return r < 0 ? r : backup_point_save(after, why);
-}
-
-int backup_join(const struct backup_point *child, const char *target, size_t n,
-		const struct backup_progress *progress, struct buf *why)
-{
-	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
-	_cleanup_(freep) char *stem = mem_printf("%s/" JOINED, child->path), *backing = NULL;
-	_cleanup_(freep) char *joined = backup_path_unique(stem);
-	_cleanup_(buf_free) struct buf failure = { 0 };
-	const char *name = backup_point_image(child, target)->name, *parent;
-	int copied, r = backup_chain_read(child, target, &chain, why);
-	struct backup_sum sum;
-
-	if (r < 0 || chain.n < n)
-		return r;
-	/* Known damage is not copied each night in vain; the file may have been mended, though. */
-	for (size_t i = 0; r == 0 && i < n; i++)
-		if (backup_point_image(chain.points[i], target)->is_damaged)
-			r = backup_sums_check_file(chain.points[i], name, progress, why);
-	if (r < 0)
-		return r;
-	parent = backup_point_disk(chain.points[n - 1], target)->parent;
-	backing = backup_qcow2_backing(parent, target);
-	copied = write_joined(&chain, n, joined, backing, progress, &sum, &failure);
-	if (copied < 0)
-		unlink(joined);
-	/* The sums are checked last, so that no damage until then gets a fresh one. */
-	if (copied != -ENOSPC)
-		r = backup_sums_check_top(&chain, n, progress, why);
-	if (r == 0 && copied == -ENOSPC)
-		r = backup_fail(why, copied,
-				"the backup store is too full to merge %s of backups %s and %s: "
-				"free up space there",
-				name, chain.points[n - 1]->name, child->name);
-	else if (r == 0 && copied < 0)
-		r = backup_fail(why, copied, "%s", buf_str(&failure));
-	if (r == 0)
-		r = switch_image(child->path, target, joined, parent, &sum, why);
-	if (r < 0)
-		unlink(joined);
-	return r;
 }
 
 /* Headers count here, because a point whose record is lost can still be restored by hand. */
@@ -187,7 +95,8 @@ static int free_others(const struct backup_catalogue *catalogue, const struct ba
 			continue;
 		for (size_t k = 0; r == 0 && k < other->n_disks; k++)
 			if (strcmp(other->disks[k].parent, point->name) == 0)
-				r = backup_join(other, other->disks[k].target, 2, progress, why);
+				r = backup_join_going(catalogue, other, other->disks[k].target, 2,
+						      progress, why);
 		if (r == 0)
 			r = backup_refuse_if_needed(other, point->name, why);
 		backup_progress_step(progress, 0);
@@ -203,18 +112,18 @@ static int remove_point(const char *vm_path, const char *name,
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
 	_cleanup_(freep) char *mark = NULL;
 	const struct backup_point *point;
-	int fd, r = backup_catalogue_read(vm_path, &catalogue, why);
+	int r = backup_catalogue_read(vm_path, &catalogue, why);
 
 	if (r < 0)
 		return r;
 	point = backup_catalogue_find(&catalogue, name);
 	if (!point)
 		return backup_fail(why, -ENOENT, "%s has no backup %s", vm_path, name);
-	/* A store that has no room for the mark is in need of this removal all the more. */
-	mark = mem_printf("%s/" MARK, point->path);
-	fd = open(mark, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	closep(&fd);
-	file_sync(point->path);
+	if (backup_pin_read(point).is_pinned)
+		return backup_fail(why, -EBUSY,
+				   "%s is pinned: run clusterctl vm backup unpin first", name);
+	mark = mem_printf("%s/" BACKUP_REMOVING, point->path);
+	backup_mark_going(point);
 	r = free_others(&catalogue, point, progress, why);
 	if (r == -EBADMSG)
 		buf_printf(why, ": %s is kept until the backups that depend on it are removed",
@@ -232,7 +141,7 @@ static void delete_leftovers(const char *vm_path, const struct backup_catalogue 
 	delete_by_prefix(vm_path, TRASH ".", progress);
 	delete_by_prefix(vm_path, BACKUP_REMOVALS ".new.", progress);
 	for (size_t i = 0; i < catalogue->n; i++) {
-		delete_by_prefix(catalogue->points[i]->path, JOINED ".", progress);
+		delete_by_prefix(catalogue->points[i]->path, BACKUP_SCRATCH ".", progress);
 		delete_by_prefix(catalogue->points[i]->path, BACKUP_RECORD ".new.", progress);
 	}
 }
@@ -293,11 +202,12 @@ static int finish_others(const char *vm_path, const char *name,
 	int r = backup_catalogue_read(vm_path, &catalogue, why);
 
 	delete_leftovers(vm_path, &catalogue, progress);
+	for (size_t i = 0; r == 0 && i < catalogue.n; i++)
+		r = backup_join_finish(catalogue.points[i], progress, why);
 	for (size_t i = catalogue.n; r == 0 && i-- > 0;) {
 		const struct backup_point *point = catalogue.points[i];
-		_cleanup_(freep) char *mark = mem_printf("%s/" MARK, point->path);
 
-		if (access(mark, F_OK) == 0 && (!name || strcmp(name, point->name) != 0))
+		if (backup_is_going(point) && (!name || strcmp(name, point->name) != 0))
 			r = remove_point(vm_path, point->name, progress, why);
 	}
 	return r;
@@ -313,8 +223,12 @@ int backup_remove(const char *vm_path, const char *name, const struct backup_pro
 		  struct buf *why)
 {
 	_cleanup_(buf_free) struct buf others = { 0 };
+	int r;
 
-	/* An earlier removal that fails leaves its point whole, and hinders no other. */
+	/* An earlier removal that fails hinders only those that need the same images. */
 	finish_others(vm_path, name, progress, &others);
-	return remove_point(vm_path, name, progress, why);
+	r = remove_point(vm_path, name, progress, why);
+	if (r == -EINPROGRESS && others.len)
+		buf_printf(why, ", because %s", buf_str(&others));
+	return r;
 }

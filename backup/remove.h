@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Removes points. An image that is built on one is first replaced by a new image with the data of
- * both, for which the store needs room. No image is ever changed in place, so all other points are
+ * Removes points. An image that is built on one first gets its data (join.h). All other points are
  * true at every moment, wherever this is interrupted. The caller has the exclusive lock (store.h).
  */
 #ifndef BACKUP_REMOVE_H
@@ -12,7 +11,7 @@
 
 /*
  * Finishes interrupted removals, too. -ENOENT: there is no such point; -EBADMSG: an image that
- * would have to be joined is damaged; -ENOSPC. The point stays then.
+ * would have to be joined is damaged; -ENOSPC; -EBUSY: it is pinned. Its directory stays then.
  */
 int backup_remove(const char *vm_path, const char *name, const struct backup_progress *progress,
 		  struct buf *why);
@@ -25,12 +24,6 @@ void backup_remove_leftovers(const char *vm_path, const struct backup_progress *
 bool backup_has_unfinished(const char *vm_path);
 int backup_remove_unfinished(const char *vm_path, struct buf *why);
 
-/*
- * Replaces a disk's image by one with the data of the first n > 1 images of its chain. For a draft,
- * the shared lock will do. Errors as above.
- */
-int backup_join(const struct backup_point *child, const char *target, size_t n,
-		const struct backup_progress *progress, struct buf *why);
 /* -EBADMSG: the header of an image of the other point names that point. */
 int backup_refuse_if_needed(const struct backup_point *other, const char *name, struct buf *why);
 

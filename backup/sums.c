@@ -6,8 +6,12 @@
 #include <gnutls/crypto.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/absorb.h"
+#include "backup/blocks.h"
 #include "backup/chain.h"
 #include "backup/store.h"
 #include "backup/sum_mark.h"
@@ -35,6 +39,14 @@ void backup_sha256_text(const uint8_t *digest, char ret[BACKUP_SHA256_SIZE])
 		snprintf(ret + 2 * i, 3, "%02x", digest[i]);
 }
 
+void backup_sha256_finish(struct sha256_ctx *hash, char ret[BACKUP_SHA256_SIZE])
+{
+	uint8_t digest[SHA256_DIGEST_SIZE];
+
+	sha256_digest(hash, sizeof(digest), digest);
+	backup_sha256_text(digest, ret);
+}
+
 void backup_sha256(const void *data, size_t len, char ret[BACKUP_SHA256_SIZE])
 {
 	uint8_t digest[BACKUP_SHA256_SIZE / 2];
@@ -51,7 +63,6 @@ static int sum_rest(const char *path, struct backup_summing *summing, struct tur
 {
 	_cleanup_(closep) int fd = file_open_regular(path);
 	_cleanup_(freep) uint8_t *part = mem_resize(NULL, PART, 1);
-	uint8_t digest[SHA256_DIGEST_SIZE];
 	ssize_t n;
 
 	if (fd < 0)
@@ -72,8 +83,7 @@ static int sum_rest(const char *path, struct backup_summing *summing, struct tur
 	}
 	if (n < 0)
 		return -errno;
-	sha256_digest(&summing->hash, sizeof(digest), digest);
-	backup_sha256_text(digest, ret->sha256);
+	backup_sha256_finish(&summing->hash, ret->sha256);
 	ret->length = summing->length;
 	return 0;
 }
@@ -104,7 +114,9 @@ static int sum_in_turns(const struct backup_point *point, const struct backup_fi
 	return r;
 }
 
-static void note_result(const struct backup_point *point, const char *name, bool is_damaged)
+/* checked_blocks: how far an unfinished check has come; 0: the check has ended. */
+static void note_result(const struct backup_point *point, const char *name, bool is_damaged,
+			uint64_t checked_blocks)
 {
 	_cleanup_(backup_point_freep) struct backup_point *now = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -115,9 +127,59 @@ static void note_result(const struct backup_point *point, const char *name, bool
 	file = backup_point_file(now, name);
 	if (!file)
 		return;
-	file->checked_ms = clock_wall_ms();
-	file->is_damaged = is_damaged;
+	file->checked_blocks = checked_blocks;
+	if (!checked_blocks) {
+		file->checked_ms = clock_wall_ms();
+		file->is_damaged = is_damaged;
+	}
 	backup_point_save(now, &why);
+}
+
+/* The record says how far the check has come, because that must outlast the nightly merges. */
+static int compare_blocks(const struct backup_point *point, const struct backup_file *file,
+			  const char *path, struct turn *turn,
+			  const struct backup_progress *progress)
+{
+	_cleanup_(backup_blocks_freep) struct backup_blocks *blocks = NULL;
+	uint64_t length = file->sum.length, n = backup_clusters_in(length);
+	uint64_t block = turn && file->checked_blocks < n ? file->checked_blocks : 0;
+	int r = backup_blocks_open(path, &file->sum, progress, &blocks);
+	struct backup_sum sum = { 0 };
+	struct stat st;
+
+	if (r == -ESTALE)
+		return backup_blocks_renew(path, &file->sum, progress, &sum)
+			       ?: backup_sum_equal(&sum, &file->sum) ? 0 : -EBADMSG;
+	if (r == 0 && stat(path, &st) == 0 && (uint64_t)st.st_size != length)
+		return -EBADMSG;
+	for (; r == 0 && block < n; block++) {
+		if (block && turn_is_over(turn)) {
+			note_result(point, file->name, false, block);
+			return -EINPROGRESS;
+		}
+		r = backup_blocks_check(blocks, block);
+		if (turn)
+			turn->bytes += BACKUP_CLUSTER;
+		backup_progress_step(progress,
+				     MIN(length - block * BACKUP_CLUSTER, BACKUP_CLUSTER));
+	}
+	return r;
+}
+
+static int compare_file(const struct backup_point *point, const struct backup_file *file,
+			const char *path, struct turn *turn, const struct backup_progress *progress)
+{
+	const struct backup_disk *disk = backup_point_disk_of(point, file);
+	struct backup_sum sum = { 0 };
+	int r;
+
+	if (disk && disk->heir)
+		return backup_absorb_check(point, disk, progress);
+	if (disk && point->has_block_sums)
+		return compare_blocks(point, file, path, turn, progress);
+	r = turn ? sum_in_turns(point, file, turn, progress, &sum)
+		 : backup_sum_file(path, progress, &sum);
+	return r ?: backup_sum_equal(&sum, &file->sum) ? 0 : -EBADMSG;
 }
 
 /* Without a turn it reads the whole file. -EINPROGRESS: the turn is over. */
@@ -126,21 +188,15 @@ static int check_file(const struct backup_point *point, const char *name, struct
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, name);
 	const struct backup_file *file = backup_point_file(point, name);
-	struct backup_sum sum = { 0 };
-	int r = !file  ? -ENOENT
-		: turn ? sum_in_turns(point, file, turn, progress, &sum)
-		       : backup_sum_file(path, progress, &sum);
-	bool is_good;
+	int r = file ? compare_file(point, file, path, turn, progress) : -ENOENT;
 
 	if (r == -EINPROGRESS)
 		return r;
 	/* A bad sector reads as EIO, and so does rot that the file system has found. */
 	if (r < 0 && r != -ENOENT && r != -EBADMSG && r != -EIO)
 		return backup_fail_at(why, r, path);
-	is_good = r == 0 && sum.length == file->sum.length &&
-		  strcmp(sum.sha256, file->sum.sha256) == 0;
-	note_result(point, name, !is_good);
-	if (is_good)
+	note_result(point, name, r < 0, 0);
+	if (r == 0)
 		return 0;
 	return backup_fail(why, -EBADMSG, "%s of %s is %s", name, point->name,
 			   r == -ENOENT ? "missing" : "damaged");

@@ -14,6 +14,9 @@
 void backup_sha256(const void *data, size_t len, char ret[BACKUP_SHA256_SIZE]);
 void backup_sha256_text(const uint8_t *digest, char ret[BACKUP_SHA256_SIZE]);
 
+struct sha256_ctx;
+void backup_sha256_finish(struct sha256_ctx *hash, char ret[BACKUP_SHA256_SIZE]);
+
 int backup_sum_file(const char *path, const struct backup_progress *progress,
 		    struct backup_sum *ret);
 

@@ -7,12 +7,21 @@
 
 noinst_LIBRARIES += %D%/libclusterctl.a
 %C%_libclusterctl_a_SOURCES = \
+	%D%/backup/disk_server.c \
+	%D%/backup/disk_server.h \
+	%D%/backup/passphrase.c \
+	%D%/backup/passphrase.h \
+	%D%/backup/restore_salvage.c \
+	%D%/backup/unlock.c \
+	%D%/backup/unlock.h \
 	%D%/cmd/key.c \
 	%D%/cmd/load_history.c \
 	%D%/cmd/maintain.c \
 	%D%/cmd/maintain_start.c \
 	%D%/cmd/relay.c \
 	%D%/cmd/session.c \
+	%D%/cmd/vm_backup_encrypt.c \
+	%D%/cmd/vm_backup_pin.c \
 	%D%/cmd/vm_screen.c \
 	%D%/cmd/volume_files.c \
 	%D%/cmdtable/access.c \
@@ -240,8 +249,6 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/recovery/keys.h \
 	%D%/recovery/old_nodes.c \
 	%D%/recovery/old_nodes.h \
-	%D%/recovery/passphrase.c \
-	%D%/recovery/passphrase.h \
 	%D%/recovery/rebuild.c \
 	%D%/recovery/rebuild.h \
 	%D%/recovery/save.c \
@@ -280,6 +287,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/site/copies.h \
 	%D%/site/copy_volume.c \
 	%D%/site/copy_volume.h \
+	%D%/site/from_vault.c \
+	%D%/site/from_vault.h \
 	%D%/site/lock.c \
 	%D%/site/lock.h \
 	%D%/site/note.c \

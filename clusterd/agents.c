@@ -381,7 +381,7 @@ static int start_fence(struct agents *agents, uint64_t id, enum agent_kind kind,
 	if (is_busy(agents, kind) || idmap_get(&agents->fences, id))
 		return -EBUSY;
 	argv_addf(&argv, "%s/clusterd-agent-%s", agents->dir, agent_kind_name(kind));
-	if (kind == AGENT_PEER)
+	if (kind == AGENT_PEER || kind == AGENT_BACKUP)
 		argv_add_all(&argv, "--key", agents->secret_key, NULL);
 	fence = mem_new(struct fence);
 	*fence = (struct fence){

@@ -13,6 +13,7 @@
 #include "backup/chain.h"
 #include "backup/delta.h"
 #include "backup/draft.h"
+#include "backup/keys.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
 #include "backup/store.h"
@@ -50,11 +51,12 @@ static void add_file(struct backup_point *draft, const char *name, const struct 
 static int put_file(struct drafting *drafting, const char *name, const struct buf *content)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/%s", drafting->draft->path, name);
-	int r = backup_file_write(path, buf_str(content), content->len);
+	int r = backup_point_put(drafting->draft, name, content, &drafting->why);
 	struct backup_sum sum;
 
-	if (r == 0)
-		r = backup_sum_file(path, &drafting->work->alive, &sum);
+	if (r < 0)
+		return r;
+	r = backup_sum_file(path, &drafting->work->alive, &sum);
 	if (r < 0)
 		return backup_fail_at(&drafting->why, r, path);
 	add_file(drafting->draft, name, &sum);
@@ -172,13 +174,15 @@ static const struct backup_disk *find_parent(struct drafting *drafting,
 	const struct backup_point *last = drafting->last;
 	const struct backup_disk *before = last ? backup_point_disk(last, disk->target) : NULL;
 	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(backup_image_freep) struct backup_image *inner = NULL;
 	_cleanup_(buf_free) struct buf flaw = { 0 };
 
 	/* An image smaller than its parent would hide data that a join could uncover. */
 	if (!before || before->size > disk->size)
 		return NULL;
 	if (backup_chain_read(last, disk->target, &chain, &flaw) == 0 &&
-	    backup_disk_seems_good(last, disk->target))
+	    backup_disk_seems_good(last, disk->target) &&
+	    (!backup_point_is_encrypted(last) || backup_chain_open(&chain, &inner, &flaw) == 0))
 		return chain.n < BACKUP_CHAIN_MAX ? before : NULL;
 	backup_work_remark(drafting->work,
 			   "disk %s was copied in full, because it is damaged in restore point %s "
@@ -313,6 +317,10 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 	_cleanup_(backup_image_freep) struct backup_image *source = NULL;
 	const struct backup_progress progress = { count_read, drafting->work->board };
 	const Wire__BackupOrder *order = drafting->work->order;
+	const struct backup_point *draft = drafting->draft;
+	const struct backup_encryption *encryption =
+		backup_point_is_encrypted(draft) ? &draft->encryption : NULL;
+	_cleanup_(buf_free) struct buf ignored = { 0 };
 	struct backup_sum sum;
 	int r = frozen_disk_check(&plan->frozen, &drafting->why);
 
@@ -324,8 +332,12 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 	if (r == 0)
 		r = backup_copy_run(&(struct backup_copy){ source, path, backing, plan->changed,
 							   order->rate, &progress,
-							   order->duty_percent },
+							   order->duty_percent,
+							   draft->has_block_sums, encryption },
 				    &sum, &drafting->why);
+	/* Damage in the inner image's tables would fail each backup that is built on it. */
+	if (r == -EIO && encryption && *disk->parent)
+		backup_sums_check(drafting->last, &drafting->work->alive, &ignored);
 	if (r == 0)
 		add_file(drafting->draft, strrchr(path, '/') + 1, &sum);
 	return r;
@@ -414,6 +426,18 @@ static void point_out_loss(struct backup_work *work, const struct backup_catalog
 			   work->order->path, catalogue->n ? "it" : "them");
 }
 
+static int choose_format(struct drafting *drafting)
+{
+	const Wire__StoreRules *rules = drafting->work->order->rules;
+
+	drafting->draft->has_block_sums = rules;
+	if (!rules || !rules->keys || !rules->keys->encrypts)
+		return 0;
+	return backup_keys_add_wrapped(rules->keys->keys, rules->keys->n_keys,
+				       drafting->work->key_file ?: "", &drafting->draft->encryption,
+				       &drafting->why);
+}
+
 static int write_draft(struct drafting *drafting)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
@@ -422,7 +446,7 @@ static int write_draft(struct drafting *drafting)
 	_cleanup_(freep) char *vm_path = NULL;
 	_cleanup_(closep) int lock = -1;
 	const struct backup_point *newest;
-	int r = backup_store_check_mounted(order->path, &drafting->why);
+	int r = choose_format(drafting) ?: backup_store_check_mounted(order->path, &drafting->why);
 
 	if (r == 0)
 		r = backup_vm_directory(order->path, work->domain->name, work->domain->uuid,
@@ -442,7 +466,8 @@ static int write_draft(struct drafting *drafting)
 	point_out_loss(work, &catalogue);
 	newest = backup_catalogue_newest(&catalogue);
 	describe(work, backup_catalogue_next_sequence(&catalogue), drafting->draft);
-	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0)
+	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0 &&
+	    backup_encryption_equal(&newest->encryption, &drafting->draft->encryption))
 		drafting->last = newest;
 	r = copy_small_files(drafting);
 	if (r == 0)

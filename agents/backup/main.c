@@ -32,6 +32,7 @@ enum {
 struct watch {
 	struct channel *channel;
 	const Wire__AgentRequest *request;
+	const char *key_file;
 	struct backup_board *board;
 	struct worker worker, room;
 	int signal_fd;
@@ -48,7 +49,7 @@ static void __attribute__((noreturn))
 become_worker(const struct watch *watch, void (*run)(struct backup_work *work))
 {
 	struct backup_work work = { watch->request->domain, watch->request->backup, watch->board,
-				    { count_step, watch->board }, { 0 } };
+				    { count_step, watch->board }, .key_file = watch->key_file };
 	sigset_t none;
 
 	sigemptyset(&none);
@@ -206,7 +207,7 @@ static int send_reply(const struct watch *watch, uint64_t id)
 static int answer_order(struct channel *channel, uint64_t id, const Wire__AgentRequest *request,
 			void *context)
 {
-	struct watch watch = { .channel = channel, .request = request,
+	struct watch watch = { .channel = channel, .request = request, .key_file = context,
 			       .worker.pidfd = -1, .room.pidfd = -1 };
 	sigset_t stop;
 	int r;
@@ -234,12 +235,13 @@ int main(int argc, char **argv)
 
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, SIG_DFL);
-	if (argc != 1 || channel_new(CHANNEL_FD, &channel) < 0) {
-		fprintf(stderr, "usage: clusterd-agent-backup (it is started by clusterd, which "
-				"talks to it on descriptor 3)\n");
+	if ((argc != 1 && (argc != 3 || strcmp(argv[1], "--key") != 0)) ||
+	    channel_new(CHANNEL_FD, &channel) < 0) {
+		fprintf(stderr, "usage: clusterd-agent-backup [--key FILE] (it is started by "
+				"clusterd, which talks to it on descriptor 3)\n");
 		return 2;
 	}
-	r = serve_requests(channel, "backup", answer_order, NULL);
+	r = serve_requests(channel, "backup", answer_order, argc == 3 ? argv[2] : NULL);
 	if (r < 0 && r != -EPIPE)
 		fprintf(stderr, "agent kind=backup ended reason=\"%s\"\n", strerror(-r));
 	channel_free(channel);

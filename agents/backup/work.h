@@ -38,6 +38,7 @@ struct backup_work {
 	struct backup_progress alive; /* counts steps, and no bytes */
 	struct buf text;	      /* becomes the board's */
 	uint64_t unchecked;	      /* of KEEP, from backup_sums_check_due() */
+	const char *key_file;	      /* the secret key; NULL: an older daemon names none */
 };
 
 void backup_work_copy(struct backup_work *work);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api/program.h"
+#include "backup/keys.h"
 #include "backup/peer/ask.h"
 #include "backup/peer/listen.h"
 #include "backup/peer/send.h"
@@ -23,6 +24,7 @@ struct step {
 	struct peer_board *board;
 	struct peer_identity identity;
 	struct peer_place place;
+	struct backup_encryption encryption; /* of the points that this site receives */
 	struct buf why;
 };
 
@@ -144,7 +146,7 @@ static int send_next_point(struct step *step)
 				     (order->stall_s ?: PEER_STALL_DEFAULT_S) * UINT64_C(1000),
 				     on_moved, step->board, order->each_backup,
 				     slash ? slash + 1 : NULL, order->replica->since_ms,
-				     order->cluster },
+				     order->cluster, order->peers[0]->vault },
 		&sent, &step->why);
 	if (r == 0)
 		tell_sent(step, &sent);
@@ -157,7 +159,8 @@ static int serve_peers(struct step *step)
 	_cleanup_(freep) struct peer_partner *partners =
 		mem_new_array(struct peer_partner, order->n_peers);
 	_cleanup_(freep) char *handler = api_clusterctl_path();
-	struct peer_site site = { &step->identity, partners, 0, handler };
+	struct peer_site site = { &step->identity, partners, 0, handler,
+				  .has_block_sums = order->rules, .encryption = step->encryption };
 	_cleanup_(closep) int fd = -1;
 	int r = 0;
 
@@ -172,7 +175,8 @@ static int serve_peers(struct step *step)
 			continue;
 		site.n_partners++;
 		*partner = (struct peer_partner){ peer->name, peer->key,
-						  i < order->n_stores ? order->stores[i] : "" };
+						  i < order->n_stores ? order->stores[i] : "",
+						  .new_key = peer->new_key };
 		if (peer->room_bytes && *partner->store)
 			r = peer_room_new(partner->store, peer->name, peer->key, peer->room_bytes,
 					  &partner->room, &step->why);
@@ -192,7 +196,7 @@ static int run_step(struct step *step)
 	if (!peer || !peer->port || peer->port > UINT16_MAX)
 		return backup_fail(&step->why, -EINVAL, "the request lacks a peer");
 	step->place = (struct peer_place){ (const char *const *)peer->addresses, peer->n_addresses,
-					   (uint16_t)peer->port, peer->key };
+					   (uint16_t)peer->port, peer->key, peer->new_key };
 	if (order->step == WIRE__PEER_ORDER__STEP__GREET)
 		return greet(step);
 	if (order->step == WIRE__PEER_ORDER__STEP__SEND)
@@ -205,7 +209,13 @@ void peer_step_run(const Wire__AgentRequest *request, const char *key_file,
 {
 	struct step step = { request, request->peer, board };
 	int r = peer_identity_load(key_file, &step.identity, &step.why);
+	const Wire__BackupKeys *keys = step.order->rules ? step.order->rules->keys : NULL;
+	bool encrypts =
+		keys && keys->encrypts && step.order->step == WIRE__PEER_ORDER__STEP__LISTEN;
 
+	if (r == 0 && keys)
+		r = backup_keys_add_wrapped(keys->keys, keys->n_keys, key_file,
+					    encrypts ? &step.encryption : NULL, &step.why);
 	if (r == 0)
 		r = run_step(&step);
 	if (r < 0)

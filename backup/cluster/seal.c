@@ -3,6 +3,7 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 
 #include <gnutls/crypto.h>
@@ -10,6 +11,8 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "file/file.h"
+#include "file/secret_key.h"
 
 enum { NONCE_BYTES = 12, TAG_BYTES = 16 };
 
@@ -174,4 +177,25 @@ int seal_unwrap(const char *text, const struct buf *secret_key, struct seal *ret
 	memcpy(ret, clear.data, sizeof(*ret));
 	ret->rounds = le32toh(ret->rounds);
 	return 0;
+}
+
+static int unwrap_by(const char *text, const char *path, struct seal *ret)
+{
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
+	_cleanup_(seal_wipe_buf) struct buf key = { 0 };
+
+	if (fd < 0 || read(fd, buf_reserve(&key, SEAL_KEY_BYTES), SEAL_KEY_BYTES) != SEAL_KEY_BYTES)
+		return -EKEYREJECTED;
+	key.len = SEAL_KEY_BYTES;
+	return seal_unwrap(text, &key, ret);
+}
+
+int seal_unwrap_by_file(const char *text, const char *key_file, struct seal *ret)
+{
+	_cleanup_(freep) char *other = mem_printf("%s" SECRET_KEY_OTHER_ENDING, key_file);
+
+	/* The two files may change places between the first two reads. */
+	if (unwrap_by(text, key_file, ret) == 0 || unwrap_by(text, other, ret) == 0)
+		return 0;
+	return unwrap_by(text, key_file, ret);
 }

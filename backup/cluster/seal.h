@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The key of the cluster's own backups, which comes from a passphrase by PBKDF2-HMAC-SHA512, and
+ * The key of cluster or VM backups, which comes from a passphrase by PBKDF2-HMAC-SHA512, and
  * what it seals by AES-256-GCM. Nodes keep the key, wrapped by their secret key, and never the
  * passphrase. So only a node or the passphrase can make a backup that opens.
  */
@@ -15,6 +15,7 @@
 enum {
 	SEAL_SALT_BYTES = 16,
 	SEAL_KEY_BYTES = 32,
+	SEAL_ADDED_BYTES = 28, /* by seal_close() */
 	SEAL_ROUNDS = 1000000,
 	SEAL_ROUNDS_MAX = 50000000, /* a file must not keep its reader busy for hours */
 };
@@ -44,6 +45,8 @@ int seal_open(const struct seal *seal, const struct buf *label, const uint8_t *s
 int seal_wrap(const struct seal *seal, const struct buf *secret_key, char **ret);
 /* -EKEYREJECTED: the secret key is another one. */
 int seal_unwrap(const char *text, const struct buf *secret_key, struct seal *ret);
+/* The same with the secret key in a file, or its partner during a rekey (file/secret_key.h). */
+int seal_unwrap_by_file(const char *text, const char *key_file, struct seal *ret);
 
 /* Bytes as hexadecimal digits, for the caller to free; and back, appended. -EINVAL. */
 char *seal_to_hex(const void *data, size_t size);

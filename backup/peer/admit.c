@@ -126,8 +126,11 @@ int peer_admit(struct peer_visit *visit, const char *name, const char *uuid, cha
 {
 	_cleanup_(freep) char *vm_path = NULL, *incoming = NULL;
 	_cleanup_(closep) int lock = -1;
-	int r = peer_room_admit(visit->partner->room, uuid, visit->line, why);
+	const struct peer_site *site = visit->site;
+	int r = site->may_receive ? site->may_receive(site->context, why) : 0;
 
+	if (r == 0)
+		r = peer_room_admit(visit->partner->room, uuid, visit->line, why);
 	if (r == 0)
 		r = find_directory(visit, name, uuid, &vm_path, why);
 	if (r < 0)

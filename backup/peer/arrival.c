@@ -8,8 +8,13 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "backup/blocks.h"
+#include "backup/encrypted.h"
+#include "backup/join.h"
+#include "backup/keys.h"
 #include "backup/peer/serve_connection.h"
 #include "backup/peer/stream.h"
+#include "backup/pin.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
 #include "backup/sums.h"
@@ -27,14 +32,56 @@ enum {
 	SECTOR = 512,
 	CHAIN_LONG = 64, /* images; it leaves room for a site's own points on top */
 	JOIN_MIN = 16,
+	POINT_NAME_MAX = 36, /* the names of a chain must fit into a path together */
+	SMALL_FILE_MAX = (128 << 20) + SEAL_ADDED_BYTES,
+	SMALL_FILES_MAX = 16,
 };
 
-bool peer_is_image(const struct backup_point *point, const struct backup_file *file)
+#define YEAR_10000_MS UINT64_C(253402300800000)
+
+/* ---------------------------------------------------------------- the record */
+
+bool peer_arrival_valid_name(const char *name)
 {
-	for (size_t i = 0; i < point->n_disks; i++)
-		if (backup_point_image(point, point->disks[i].target) == file)
-			return true;
-	return false;
+	return text_valid_name(name, POINT_NAME_MAX) && !name[strspn(name, "0123456789T-")];
+}
+
+static bool files_are_valid(const struct backup_point *point)
+{
+	for (size_t i = 0; i < point->n_files; i++) {
+		const struct backup_file *file = &point->files[i];
+
+		/* A removal would take it for a leftover of the record, or for a pin. */
+		if (strstr(file->name, BACKUP_RECORD) || strcmp(file->name, BACKUP_PIN_FILE) == 0)
+			return false;
+		if (!backup_point_disk_of(point, file) &&
+		    (file->sum.length > SMALL_FILE_MAX || strstr(file->name, BACKUP_IMAGE_ENDING)))
+			return false;
+	}
+	return point->n_files <= point->n_disks + SMALL_FILES_MAX;
+}
+
+int peer_arrival_parse(json_t *record, const char *uuid, struct backup_point **ret)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+
+	/* These tell of the sender's own files. */
+	json_object_del(record, "verified");
+	for (size_t i = 0; i < json_array_size(json_object_get(record, "disks")); i++)
+		json_object_del(json_array_get(json_object_get(record, "disks"), i), "stamp");
+	if (json_dumpb(record, NULL, 0, JSON_COMPACT) > PEER_RECORD_MAX ||
+	    backup_point_parse(record, &point) < 0 || strcmp(point->uuid, uuid) != 0 ||
+	    point->at_ms >= YEAR_10000_MS || !files_are_valid(point))
+		return -EBADMSG;
+	*ret = steal_ptr(point);
+	return 0;
+}
+
+static uint64_t size_on_line(const struct peer_arrival *arrival, size_t index)
+{
+	const struct backup_disk *disk = &arrival->point->disks[index];
+
+	return arrival->encrypts ? disk->size : backup_point_image_size(arrival->point, disk);
 }
 
 /* ---------------------------------------------------------------- the note */
@@ -85,7 +132,8 @@ static bool image_is_as_made(const struct backup_point *point, const struct back
 	struct backup_qcow2 header;
 
 	return backup_qcow2_read(path, &header) == 0 && header.is_plain &&
-	       header.size == disk->size && strcmp(header.backing, backing) == 0 &&
+	       header.size == backup_point_image_size(point, disk) &&
+	       strcmp(header.backing, backing) == 0 &&
 	       (!*backing || strcmp(header.backing_format, "qcow2") == 0);
 }
 
@@ -112,7 +160,7 @@ static bool resume(struct peer_arrival *arrival)
 		return false;
 	point->path = mem_printf("%s/%s", arrival->vm_path, directory);
 	is_good = backup_is_directory(point->path) &&
-		  (!offset || (uint64_t)offset < point->disks[disk].size);
+		  (!offset || (uint64_t)offset < size_on_line(arrival, (size_t)disk));
 	for (size_t i = 0; is_good && i < (size_t)disk + (offset > 0); i++)
 		is_good = image_is_as_made(point, &point->disks[i]);
 	if (!is_good) {
@@ -161,35 +209,60 @@ void peer_arrival_end(struct peer_arrival *arrival, bool may_go_on)
 
 /* ---------------------------------------------------------------- small files */
 
-static bool has_content(const struct backup_point *point, const struct backup_file *file,
-			struct buf *content)
+static bool is_content_of(const struct backup_file *file, const struct buf *content)
 {
-	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
-	char sha256[BACKUP_SHA256_SIZE];
+	struct backup_sum sum = { content->len };
+
+	backup_sha256(buf_str(content), content->len, sum.sha256);
+	return backup_sum_equal(&sum, &file->sum);
+}
+
+/* The sender's sums are of the files as they go over the line. */
+static struct backup_point as_on_line(const struct peer_arrival *arrival,
+				      const struct backup_point *point)
+{
+	struct backup_point view = *point;
+
+	if (!arrival->encrypts)
+		view.encryption = (struct backup_encryption){ 0 };
+	return view;
+}
+
+static bool has_content(const struct peer_arrival *arrival, const struct backup_point *point,
+			const struct backup_file *file, struct buf *content)
+{
+	const struct backup_point view = as_on_line(arrival, point);
+	_cleanup_(buf_free) struct buf why = { 0 };
 
 	buf_reset(content);
-	if (backup_file_read(path, file->sum.length, content) < 0)
-		return false;
-	backup_sha256(buf_str(content), content->len, sha256);
-	return content->len == file->sum.length && strcmp(sha256, file->sum.sha256) == 0;
+	return backup_point_get(&view, file->name, file->sum.length, content, &why) == 0 &&
+	       is_content_of(file, content);
+}
+
+static int put_content(const struct peer_arrival *arrival, const char *name,
+		       const struct buf *content, struct buf *why)
+{
+	const struct backup_point view = as_on_line(arrival, arrival->point);
+
+	return backup_point_put(&view, name, content, why);
 }
 
 json_t *peer_arrival_lacks(struct peer_arrival *arrival, const struct backup_point *base)
 {
 	const struct backup_point *point = arrival->point;
-	_cleanup_(buf_free) struct buf content = { 0 };
+	_cleanup_(buf_free) struct buf content = { 0 }, ignored = { 0 };
 	json_t *names = json_array();
 
 	for (size_t i = 0; i < point->n_files; i++) {
 		const struct backup_file *file = &point->files[i];
 		_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
 
-		if (peer_is_image(point, file) ||
-		    (has_content(point, file, &content) && file_sync(path) == 0))
+		if (backup_point_disk_of(point, file) ||
+		    (has_content(arrival, point, file, &content) && file_sync(path) == 0))
 			continue;
 		unlink(path);
-		if (!base || !has_content(base, file, &content) ||
-		    backup_file_write(path, buf_str(&content), content.len) < 0)
+		if (!base || !has_content(arrival, base, file, &content) ||
+		    put_content(arrival, file->name, &content, &ignored) < 0)
 			json_array_append_new(names, json_string(file->name));
 		backup_progress_step(arrival->progress, 0);
 	}
@@ -199,16 +272,15 @@ json_t *peer_arrival_lacks(struct peer_arrival *arrival, const struct backup_poi
 static int get_file(struct peer_arrival *arrival, const char *name, struct buf *why)
 {
 	const struct backup_file *file = backup_point_file(arrival->point, name);
-	_cleanup_(freep) char *path = mem_printf("%s/%s", arrival->point->path, name);
 	_cleanup_(peer_stream_free) struct peer_stream stream = {
 		arrival->line, file->sum.length, .room = arrival->room
 	};
 	_cleanup_(buf_free) struct buf content = { 0 };
-	int r = peer_stream_get_file(&stream, path, why);
+	int r = peer_stream_get_all(&stream, &content, why);
 
-	if (r == 0 && !has_content(arrival->point, file, &content))
+	if (r == 0 && !is_content_of(file, &content))
 		return backup_fail(why, -EBADMSG, "%s does not match its checksum", name);
-	return r;
+	return r ?: put_content(arrival, name, &content, why);
 }
 
 /* ---------------------------------------------------------------- disks */
@@ -232,11 +304,16 @@ static int open_image(struct peer_arrival *arrival, struct backup_image **ret, s
 	const struct backup_disk *disk = &arrival->point->disks[arrival->disk];
 	_cleanup_(freep) char *path = backup_point_image_path(arrival->point, disk->target);
 	_cleanup_(freep) char *backing = backup_qcow2_backing(disk->parent, disk->target);
+	const struct backup_encryption *encryption = &arrival->point->encryption;
+	uint64_t size = size_on_line(arrival, arrival->disk);
 
 	if (arrival->offset)
-		return backup_image_reopen(path, ret, why);
+		return arrival->encrypts ? backup_encrypted_reopen(path, encryption, ret, why)
+					 : backup_image_reopen(path, ret, why);
 	unlink(path);
-	return backup_image_create(path, backing, disk->size, ret, why);
+	if (arrival->encrypts)
+		return backup_encrypted_create(path, backing, size, encryption, ret, why);
+	return backup_image_create(path, backing, size, ret, why);
 }
 
 /* The image's length counts, because a sector on the line can take a cluster and a table there. */
@@ -263,7 +340,7 @@ static int get_disk(struct peer_arrival *arrival, struct buf *why)
 {
 	_cleanup_(backup_image_freep) struct backup_image *image = NULL;
 	_cleanup_(peer_stream_free) struct peer_stream stream = {
-		arrival->line, arrival->point->disks[arrival->disk].size, arrival->offset,
+		arrival->line, size_on_line(arrival, arrival->disk), arrival->offset,
 		.marked = arrival->offset
 	};
 	_cleanup_(buf_free) struct buf ignored = { 0 };
@@ -348,9 +425,12 @@ int peer_arrival_seal(struct peer_arrival *arrival, struct buf *why)
 		struct backup_file *file = &point->files[i];
 		_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, file->name);
 
-		if (peer_is_image(point, file) &&
-		    (r = backup_sum_file(path, arrival->progress, &file->sum)) < 0)
+		r = backup_point_disk_of(point, file) && point->has_block_sums
+			    ? backup_blocks_renew(path, NULL, arrival->progress, &file->sum)
+			    : backup_sum_file(path, arrival->progress, &file->sum);
+		if (r < 0)
 			return backup_fail_at(why, r, path);
+		file->checked_blocks = 0;
 		file->checked_ms = clock_wall_ms();
 		file->is_damaged = false;
 	}

@@ -16,6 +16,7 @@ struct peer_arrival {
 	struct peer_line *line;
 	const struct backup_progress *progress;
 	struct peer_room *room;
+	bool encrypts; /* it comes in the clear, and is stored with the point's encryption */
 	/* The disks before this one are complete, and this one is up to the offset. */
 	size_t disk;
 	uint64_t offset;
@@ -35,7 +36,13 @@ int peer_arrival_seal(struct peer_arrival *arrival, struct buf *why);
 /* Ends it, whatever has happened. What is not a point yet is deleted, unless it may go on. */
 void peer_arrival_end(struct peer_arrival *arrival, bool may_go_on);
 
-/* Whether it is the image of one of the point's disks. */
-bool peer_is_image(const struct backup_point *point, const struct backup_file *file);
+/*
+ * Reads the record that a peer has sent for a point of that VM. -EBADMSG: the record is not
+ * fit for a store.
+ */
+int peer_arrival_parse(json_t *record, const char *uuid, struct backup_point **ret);
+bool peer_arrival_valid_name(const char *name);
+
+enum { PEER_RECORD_MAX = 256 << 10 }; /* bytes */
 
 #endif

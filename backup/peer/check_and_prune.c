@@ -8,6 +8,7 @@
 #include "backup/candidate.h"
 #include "backup/hold.h"
 #include "backup/peer/serve_connection.h"
+#include "backup/pin.h"
 #include "backup/remove.h"
 #include "backup/sums.h"
 #include "base/mem.h"
@@ -45,7 +46,7 @@ static uint32_t within_limits(uint32_t keep)
 
 /*
  * Damaged points take no place from good ones, nor partial points from complete ones. Points of
- * others are not counted.
+ * others, and pinned ones, are not counted.
  */
 static void choose(const struct peer_visit *visit, const struct backup_catalogue *catalogue,
 		   const char *vm_path, uint32_t keep, struct backup_candidate *candidates)
@@ -56,7 +57,8 @@ static void choose(const struct peer_visit *visit, const struct backup_catalogue
 	backup_holds_read(vm_path, &held);
 	for (size_t i = catalogue->n; i-- > 0;) {
 		const struct backup_point *point = catalogue->points[i];
-		bool is_theirs = strcmp(point->from, visit->partner->key) == 0;
+		bool is_theirs = strcmp(point->from, visit->partner->key) == 0 &&
+				 !backup_pin_read(point).is_pinned;
 		bool is_complete = !backup_point_is_partial(point);
 		bool has_place = is_complete ? keep_complete : keep;
 

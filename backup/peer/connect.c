@@ -80,10 +80,10 @@ static int shake_hands(const struct calling *calling, int fd, struct peer_line *
 
 	if (r < 0)
 		return r;
-	if (strcmp(line->key, calling->place->key) != 0)
+	if (!peer_key_matches(line->key, calling->place->key, calling->place->new_key))
 		return backup_fail(why, -EKEYREJECTED,
 				   "the peer's key does not match its token: check the address, or "
-				   "add the peer with its current token");
+				   "add the peer with its current token and --new-token");
 	r = peer_line_hear(line, &welcome, why);
 	if (r < 0)
 		return r;

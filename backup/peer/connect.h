@@ -13,6 +13,7 @@ struct peer_place {
 	size_t n_addresses;
 	uint16_t port;
 	const char *key;
+	const char *new_key; /* that it shows instead since a rekey; NULL or "" = none */
 };
 
 /*

@@ -90,3 +90,8 @@ int peer_identity_load(const char *key_file, struct peer_identity *ret, struct b
 	*ret = identity;
 	return 0;
 }
+
+bool peer_key_matches(const char *shown, const char *key, const char *new_key)
+{
+	return strcmp(shown, new_key && *new_key ? new_key : key) == 0;
+}

@@ -9,6 +9,7 @@
 #ifndef BACKUP_PEER_IDENTITY_H
 #define BACKUP_PEER_IDENTITY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"
@@ -26,5 +27,8 @@ struct peer_identity {
 int peer_identity_load(const char *key_file, struct peer_identity *ret, struct buf *why);
 /* For _cleanup_. */
 void peer_identity_wipe(struct peer_identity *identity);
+
+/* A peer stays known by its first key, but must show the new one if it has one. */
+bool peer_key_matches(const char *shown, const char *key, const char *new_key);
 
 #endif

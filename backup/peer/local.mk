@@ -14,8 +14,11 @@ noinst_LIBRARIES += %D%/libpeer.a
 	%D%/check_and_prune.c \
 	%D%/connect.c \
 	%D%/connect.h \
+	%D%/fetch.c \
+	%D%/fetch.h \
 	%D%/frame.c \
 	%D%/frame.h \
+	%D%/give.c \
 	%D%/identity.c \
 	%D%/identity.h \
 	%D%/line.c \

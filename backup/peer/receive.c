@@ -17,13 +17,8 @@
 enum {
 	OFFERED_MAX = 1000,
 	COMMON_MAX = 8, /* each costs the reading of its chains */
-	POINT_NAME_MAX = 36, /* the names of a chain must fit into a path together */
-	RECORD_BYTES_MAX = 256 << 10,
-	SMALL_FILE_MAX = 128 << 20,
-	SMALL_FILES_MAX = 16,
 	MAY_MS = 60 * 1000,
 };
-#define YEAR_10000_MS UINT64_C(253402300800000)
 
 struct receipt {
 	struct peer_visit *visit;
@@ -91,7 +86,8 @@ static json_t *answer_offer(struct receipt *receipt, json_t *points)
 {
 	_cleanup_(freep) char *begun =
 		peer_arrival_begun(receipt->vm_path, receipt->visit->partner->key);
-	json_t *has = json_array(), *bases = json_array();
+	json_t *has = json_array(), *bases = json_array(), *encrypted = json_array();
+	const struct peer_site *site = receipt->visit->site;
 
 	for (size_t i = 0; i < json_array_size(points) && json_array_size(has) < COMMON_MAX; i++) {
 		const struct backup_point *point;
@@ -106,12 +102,17 @@ static json_t *answer_offer(struct receipt *receipt, json_t *points)
 		    !backup_point_seems_good(point))
 			continue;
 		json_array_append_new(has, json_string(name));
-		if (!can_bear_more(point))
+		if (!can_bear_more(point) ||
+		    (site->handler &&
+		     !backup_encryption_equal(&point->encryption, &site->encryption)))
 			continue;
-		json_array_append_new(bases, json_string(name));
+		json_array_append_new(
+			!site->handler && backup_point_is_encrypted(point) ? encrypted : bases,
+			json_string(name));
 		receipt->bases[receipt->n_bases++] = point;
 	}
-	return json_pack("{sb so so ss*}", "ok", true, "has", has, "bases", bases, "begun", begun);
+	return json_pack("{sb so so so ss* si}", "ok", true, "has", has, "bases", bases,
+			 "encrypted_bases", encrypted, "begun", begun, "format", BACKUP_FORMAT);
 }
 
 static int take_offer(struct receipt *receipt, json_t *offer, struct buf *why)
@@ -149,21 +150,6 @@ static int take_offer(struct receipt *receipt, json_t *offer, struct buf *why)
 
 /* ---------------------------------------------------------------- the record */
 
-static bool files_are_valid(const struct backup_point *point)
-{
-	for (size_t i = 0; i < point->n_files; i++) {
-		const struct backup_file *file = &point->files[i];
-
-		/* A removal would take it for a leftover of the record. */
-		if (strstr(file->name, BACKUP_RECORD))
-			return false;
-		if (!peer_is_image(point, file) &&
-		    (file->sum.length > SMALL_FILE_MAX || strstr(file->name, BACKUP_IMAGE_ENDING)))
-			return false;
-	}
-	return point->n_files <= point->n_disks + SMALL_FILES_MAX;
-}
-
 /* All disks that have a parent have the same, which is one of those that the offer has found. */
 static bool disks_are_valid(const struct receipt *receipt, const struct backup_point *point,
 			    const struct backup_point **base)
@@ -180,7 +166,8 @@ static bool disks_are_valid(const struct receipt *receipt, const struct backup_p
 				*base = receipt->bases[k];
 		before = *base ? backup_point_disk(*base, disk->target) : NULL;
 		if (!before || strcmp((*base)->name, disk->parent) != 0 ||
-		    before->size > disk->size)
+		    before->size > disk->size ||
+		    !backup_encryption_equal(&(*base)->encryption, &point->encryption))
 			return false;
 	}
 	return true;
@@ -190,6 +177,7 @@ static int hear_point(struct receipt *receipt, struct backup_point **ret, struct
 {
 	_cleanup_(json_decrefp) json_t *question = NULL;
 	int r = peer_line_hear(receipt->visit->line, &question, why);
+	const struct peer_site *site = receipt->visit->site;
 	const char *ask, *name;
 	json_t *record;
 
@@ -197,18 +185,16 @@ static int hear_point(struct receipt *receipt, struct backup_point **ret, struct
 		return r;
 	if (json_unpack(question, "{ss ss so}", "ask", &ask, "name", &name, "record", &record) <
 		    0 ||
-	    strcmp(ask, "point") != 0 || !text_valid_name(name, POINT_NAME_MAX) ||
-	    name[strspn(name, "0123456789T-")])
+	    strcmp(ask, "point") != 0 || !peer_arrival_valid_name(name))
 		return malformed(why, "restore point name");
 	receipt->name = mem_strdup(name);
-	/* These tell of the sender's own files. */
-	json_object_del(record, "verified");
-	for (size_t i = 0; i < json_array_size(json_object_get(record, "disks")); i++)
-		json_object_del(json_array_get(json_object_get(record, "disks"), i), "stamp");
-	if (json_dumpb(record, NULL, 0, JSON_COMPACT) > RECORD_BYTES_MAX ||
-	    backup_point_parse(record, ret) < 0 || strcmp((*ret)->uuid, receipt->uuid) != 0 ||
-	    (*ret)->at_ms >= YEAR_10000_MS || !files_are_valid(*ret))
+	if (peer_arrival_parse(record, receipt->uuid, ret) < 0 ||
+	    (site->handler && backup_point_is_encrypted(*ret)))
 		return malformed(why, "restore point record");
+	if (site->handler) {
+		(*ret)->has_block_sums = site->has_block_sums;
+		(*ret)->encryption = site->encryption;
+	}
 	return 0;
 }
 
@@ -234,9 +220,10 @@ static json_t *identify(const struct backup_point *point, const struct backup_po
 		json_array_append_new(disks, json_pack("[s I s]", point->disks[i].target,
 						       (json_int_t)point->disks[i].size,
 						       point->disks[i].parent));
-	return json_pack("{ss ss sI sI so}", "peer", point->from, "name", point->name, "at_ms",
+	return json_pack("{ss ss sI sI so ss*}", "peer", point->from, "name", point->name, "at_ms",
 			 (json_int_t)point->at_ms, "base_ms", (json_int_t)(base ? base->at_ms : 0),
-			 "disks", disks);
+			 "disks", disks, "key_id",
+			 backup_point_is_encrypted(point) ? point->encryption.key_id : NULL);
 }
 
 /* ---------------------------------------------------------------- the data */
@@ -252,10 +239,11 @@ static int note_replica(struct receipt *receipt, struct buf *why)
 /* These are the directory, the record and the small files, which may be copied from the base. */
 static uint64_t bytes_beside_disks(const struct backup_point *point)
 {
-	uint64_t bytes = (point->n_files + 1) * PEER_ROOM_ENTRY + RECORD_BYTES_MAX;
+	uint64_t bytes = (point->n_files + 1) * PEER_ROOM_ENTRY + PEER_RECORD_MAX;
 
 	for (size_t i = 0; i < point->n_files; i++)
-		bytes += peer_is_image(point, &point->files[i]) ? 0 : point->files[i].sum.length;
+		if (!backup_point_disk_of(point, &point->files[i]))
+			bytes += point->files[i].sum.length;
 	return bytes;
 }
 
@@ -327,7 +315,8 @@ static int take_point(struct receipt *receipt, struct buf *why)
 	adopt(receipt, point);
 	what = identify(point, base);
 	arrival = (struct peer_arrival){ receipt->vm_path, point, what, receipt->visit->line,
-					 &receipt->visit->working, receipt->visit->partner->room };
+					 &receipt->visit->working, receipt->visit->partner->room,
+					 *receipt->visit->site->encryption.key_id };
 	r = peer_arrival_begin(&arrival, why);
 	if (r == 0)
 		r = peer_room_take(arrival.room, bytes_beside_disks(point), arrival.line, why);

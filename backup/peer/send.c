@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/hold.h"
+#include "backup/keys.h"
 #include "backup/peer/arrival.h"
 #include "backup/peer/long_work.h"
 #include "backup/peer/serve_connection.h"
@@ -284,10 +285,35 @@ static void note_skipped(const struct attempt *attempt)
 	}
 }
 
+/* A cluster must be able to run the VM, so it gets the clear data, and encrypts by its own key. */
+static bool decrypts(const struct attempt *attempt)
+{
+	return !attempt->all->send->is_vault && backup_point_is_encrypted(attempt->point);
+}
+
+/* Each site encrypts a point in its own way, so a vault has other bytes of a received one. */
+static bool may_be_base(const struct attempt *attempt, const struct backup_point *base)
+{
+	const struct backup_point *point = attempt->point;
+	bool is_vault = attempt->all->send->is_vault;
+	bool is_opaque = is_vault && backup_point_is_encrypted(point);
+
+	if (is_vault ? !backup_encryption_equal(&base->encryption, &point->encryption)
+		     : !backup_keys_open(base))
+		return false;
+	return is_listed(json_object_get(attempt->offered, is_opaque ? "encrypted_bases" : "bases"),
+			 base->name) &&
+	       !(is_opaque && *base->from) && backup_point_seems_good(base);
+}
+
+static bool knows_format_2(const struct attempt *attempt)
+{
+	return json_integer_value(json_object_get(attempt->offered, "format")) >= BACKUP_FORMAT;
+}
+
 /* No point is sent after a newer one, or the peer would take it for the newest. */
 static int choose(struct attempt *attempt, struct buf *why)
 {
-	const json_t *bases = json_object_get(attempt->offered, "bases");
 	const struct backup_catalogue *catalogue = &attempt->catalogue;
 
 	attempt->point = newest_point(attempt);
@@ -295,9 +321,12 @@ static int choose(struct attempt *attempt, struct buf *why)
 		return backup_fail(why, -EBADMSG, "all backups in %s are damaged: create a new one",
 				   attempt->all->vm_path);
 	choose_older(attempt);
+	if (attempt->all->send->is_vault && backup_point_is_encrypted(attempt->point) &&
+	    !knows_format_2(attempt))
+		return backup_fail(why, -EPROTONOSUPPORT, "the vault is too old for encrypted "
+				   "backups: upgrade the package clusterd-vault there");
 	for (size_t i = catalogue->n; !attempt->base && i-- > 0;)
-		if (is_listed(bases, catalogue->points[i]->name) &&
-		    backup_point_seems_good(catalogue->points[i]))
+		if (may_be_base(attempt, catalogue->points[i]))
 			attempt->base = catalogue->points[i];
 	return 0;
 }
@@ -312,18 +341,59 @@ static const struct backup_point *base_of(const struct attempt *attempt, size_t 
 	return before && before->size <= disk->size ? attempt->base : NULL;
 }
 
-static json_t *describe(const struct attempt *attempt)
+static int get_clear(struct attempt *attempt, const struct backup_file *file, struct buf *ret,
+		     struct buf *why)
 {
-	json_t *record = backup_point_json(attempt->point), *disk;
+	_cleanup_(buf_free) struct buf ignored = { 0 };
+	int r = backup_point_get(attempt->point, file->name, file->sum.length, ret, why);
+
+	/* The check notes the damage, so that the next order passes this point over. */
+	if (r == -EBADMSG || r == -ENOENT)
+		backup_sums_check_file(attempt->point, file->name, &attempt->working, &ignored);
+	return r;
+}
+
+static int describe_in_clear(struct attempt *attempt, json_t *record, struct buf *why)
+{
+	json_object_del(record, "encryption");
+	for (size_t i = 0; i < attempt->point->n_files; i++) {
+		const struct backup_file *file = &attempt->point->files[i];
+		_cleanup_(seal_wipe_buf) struct buf clear = { 0 };
+		char sha256[BACKUP_SHA256_SIZE];
+		int r;
+
+		if (backup_point_disk_of(attempt->point, file))
+			continue;
+		r = get_clear(attempt, file, &clear, why);
+		if (r < 0)
+			return r;
+		backup_sha256(buf_str(&clear), clear.len, sha256);
+		json_object_update_new(
+			json_object_get(json_object_get(record, "files"), file->name),
+			json_pack("{sI ss}", "length", (json_int_t)clear.len, "sha256", sha256));
+	}
+	return 0;
+}
+
+/* The receiver sums its own images, so a plain point can be described in either format. */
+static int describe(struct attempt *attempt, json_t **ret_wanted, struct buf *why)
+{
+	_cleanup_(json_decrefp) json_t *record = backup_point_json(attempt->point);
+	int r = decrypts(attempt) ? describe_in_clear(attempt, record, why) : 0;
+	json_t *disk;
 	size_t i;
 
+	if (!knows_format_2(attempt))
+		json_object_set_new(record, "format", json_integer(1));
 	json_array_foreach(json_object_get(record, "disks"), i, disk) {
 		json_object_del(disk, "next");
 		json_object_set_new(disk, "parent",
 				    json_string(base_of(attempt, i) ? attempt->base->name : ""));
 	}
-	return json_pack("{ss ss so}", "ask", "point", "name", attempt->point->name, "record",
-			 record);
+	return r ?: ask_within(attempt, QUICK_ANSWER_MS,
+			       json_pack("{ss ss sO}", "ask", "point", "name", attempt->point->name,
+					 "record", record),
+			       ret_wanted, why);
 }
 
 /* An image goes as extents, whatever the peer asks for. */
@@ -331,7 +401,7 @@ static bool is_wanted(const struct backup_point *point, const struct backup_file
 		      const json_t *wanted)
 {
 	return is_listed(json_object_get(wanted, "files"), file->name) &&
-	       !peer_is_image(point, file);
+	       !backup_point_disk_of(point, file);
 }
 
 /* A check rewrites the record, which without the lock could undo that of a join. */
@@ -360,7 +430,7 @@ static int prepare(struct attempt *attempt, json_t **ret_wanted, struct buf *why
 	if (r < 0)
 		return r;
 	hold(attempt);
-	r = ask_within(attempt, QUICK_ANSWER_MS, describe(attempt), ret_wanted, why);
+	r = describe(attempt, ret_wanted, why);
 	/* Such a point must not hold up all newer ones. A lack of space, for example, passes. */
 	if (r == -EREMOTE && attempt->is_older &&
 	    (strstr(buf_str(why), PEER_NAME_TAKEN) || strstr(buf_str(why), PEER_MALFORMED))) {
@@ -371,13 +441,24 @@ static int prepare(struct attempt *attempt, json_t **ret_wanted, struct buf *why
 		return r;
 	r = check_files(attempt, *ret_wanted, why);
 	for (size_t i = 0; r == 0 && i < attempt->point->n_disks; i++)
-		r = backup_delta_open(attempt->point, base_of(attempt, i),
-				      attempt->point->disks[i].target, &attempt->working,
-				      &attempt->deltas[i], why);
+		r = (attempt->all->send->is_vault ? backup_delta_open_stored : backup_delta_open)(
+			attempt->point, base_of(attempt, i), attempt->point->disks[i].target,
+			&attempt->working, &attempt->deltas[i], why);
 	return r;
 }
 
 /* ---------------------------------------------------------------- sending */
+
+static int send_in_clear(const struct backup_point *point, const struct backup_file *file,
+			 struct peer_stream *stream, struct buf *why)
+{
+	_cleanup_(seal_wipe_buf) struct buf clear = { 0 };
+	int r = backup_point_get(point, file->name, file->sum.length, &clear, why);
+
+	stream->size = clear.len;
+	r = r ?: peer_stream_put(stream, &(struct backup_extent){ 0, clear.len, clear.data }, why);
+	return r ?: peer_stream_end(stream, why);
+}
 
 static int send_files(struct attempt *attempt, const json_t *wanted, struct buf *why)
 {
@@ -393,7 +474,8 @@ static int send_files(struct attempt *attempt, const json_t *wanted, struct buf 
 		};
 
 		if (is_wanted(point, file, wanted))
-			r = peer_stream_put_file(&stream, path, why);
+			r = decrypts(attempt) ? send_in_clear(point, file, &stream, why)
+					      : peer_stream_put_file(&stream, path, why);
 	}
 	return r;
 }
@@ -414,7 +496,10 @@ static int send_disks(struct attempt *attempt, size_t first, uint64_t offset, st
 	all->done = total - left;
 	for (size_t i = first; r == 0 && i < point->n_disks; i++, offset = 0) {
 		_cleanup_(peer_stream_free) struct peer_stream stream = {
-			attempt->line, point->disks[i].size, offset, all->send->rate
+			attempt->line,
+			decrypts(attempt) ? point->disks[i].size
+					  : backup_point_image_size(point, &point->disks[i]),
+			offset, all->send->rate
 		};
 
 		r = backup_delta_read(attempt->deltas[i], offset, peer_stream_put, &stream,

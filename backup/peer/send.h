@@ -21,6 +21,7 @@ struct peer_send {
 	const char *last_sent; /* the name of the last point that has arrived; NULL: none has */
 	uint64_t since_ms;     /* a peer without a point of this site misses no older backup */
 	const char *cluster;   /* its uuid: another cluster may write to the same store */
+	bool is_vault;	       /* it gets an encrypted point as that is stored */
 };
 
 struct peer_sent {

@@ -58,7 +58,8 @@ static bool welcome(struct peer_visit *visit)
 	_cleanup_(buf_free) struct buf why = { 0 };
 	unsigned stranger = PEER_SEAT_STRANGER, i = 0;
 
-	while (i < site->n_partners && strcmp(site->partners[i].key, visit->line->key) != 0)
+	while (i < site->n_partners && !peer_key_matches(visit->line->key, site->partners[i].key,
+							 site->partners[i].new_key))
 		i++;
 	if (i == site->n_partners) {
 		answer = peer_refusal(site->handler ? "the peer does not know this cluster: run "
@@ -98,6 +99,10 @@ static int answer_question(struct peer_visit *visit, json_t *question, struct bu
 		return use_store(visit, why) ?: peer_receive_point(visit, question, why);
 	if (strcmp(ask, "records") == 0)
 		return use_store(visit, why) ?: peer_receive_records(visit, question, why);
+	if (visit->site->may_restore && strcmp(ask, "points") == 0)
+		return use_store(visit, why) ?: peer_give_list(visit, question, why);
+	if (visit->site->may_restore && strcmp(ask, "fetch") == 0)
+		return use_store(visit, why) ?: peer_give_point(visit, question, why);
 	if (!visit->site->handler && strcmp(ask, "vms") == 0)
 		answer = json_pack("{sb s[]}", "ok", true, "vms");
 	for (size_t i = 0; visit->site->handler && i < ARRAY_SIZE(passed_on); i++)

@@ -64,6 +64,10 @@ enum { PEER_OWNER_MAX = 256 };
 int peer_receive_point(struct peer_visit *visit, json_t *offer, struct buf *why);
 int peer_receive_records(struct peer_visit *visit, json_t *question, struct buf *why);
 
+/* give.c: the same for what a vault gives out (fetch.h). */
+int peer_give_list(struct peer_visit *visit, json_t *question, struct buf *why);
+int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why);
+
 /* check_and_prune.c: checks what the new point is built on, and at a cluster removes older ones. */
 void peer_tidy(struct peer_visit *visit, const char *vm_path, const char *name, uint32_t keep);
 /* Removes them before a transfer, if points have followed each other too closely for that. */

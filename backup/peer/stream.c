@@ -154,6 +154,27 @@ int peer_stream_get(struct peer_stream *stream, struct backup_extent *ret, struc
 	return stream->marked == stream->size;
 }
 
+static int get_next_part(struct peer_stream *stream, uint64_t length, struct backup_extent *ret,
+			 struct buf *why)
+{
+	int r = peer_stream_get(stream, ret, why);
+
+	if (r >= 0 && (ret->offset != length || (ret->length && !ret->data)))
+		return misplaced(why);
+	return r ?: peer_room_take(stream->room, ret->length, stream->line, why);
+}
+
+int peer_stream_get_all(struct peer_stream *stream, struct buf *ret, struct buf *why)
+{
+	struct backup_extent extent = { 0 };
+	int r;
+
+	while ((r = get_next_part(stream, ret->len, &extent, why)) == 0)
+		if (extent.length)
+			buf_append(ret, extent.data, extent.length);
+	return r < 0 ? r : 0;
+}
+
 static int fill_file(struct peer_stream *stream, int fd, const char *path, struct buf *why)
 {
 	uint64_t length = 0;
@@ -163,13 +184,7 @@ static int fill_file(struct peer_stream *stream, int fd, const char *path, struc
 		struct backup_extent extent = { 0 };
 		ssize_t n;
 
-		r = peer_stream_get(stream, &extent, why);
-		if (r < 0)
-			return r;
-		if (extent.offset != length || (extent.length && !extent.data))
-			return misplaced(why);
-		if (extent.length)
-			r = peer_room_take(stream->room, extent.length, stream->line, why);
+		r = get_next_part(stream, length, &extent, why);
 		if (r < 0)
 			return r;
 		n = extent.length ? write(fd, extent.data, extent.length) : 0;

@@ -37,4 +37,7 @@ int peer_stream_get(struct peer_stream *stream, struct backup_extent *ret, struc
 /* Receives all of it as a new file, which is durable then, and absent after a failure. */
 int peer_stream_get_file(struct peer_stream *stream, const char *path, struct buf *why);
 
+/* The same into an empty buffer. */
+int peer_stream_get_all(struct peer_stream *stream, struct buf *ret, struct buf *why);
+
 #endif

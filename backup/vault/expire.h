@@ -7,9 +7,12 @@
 #ifndef BACKUP_VAULT_EXPIRE_H
 #define BACKUP_VAULT_EXPIRE_H
 
-#include <stdint.h>
+#include "backup/vault/settings.h"
 
 /* Problems go to stderr. */
-void vault_expire(const char *store, uint32_t days, uint64_t now_ms);
+void vault_expire(const struct vault_settings *settings, uint64_t now_ms);
+
+/* When a file of records has arrived; UINT64_MAX: it is none. */
+uint64_t vault_records_arrival(const char *directory, const char *name);
 
 #endif

@@ -30,13 +30,17 @@ static void print_row(time_t at_s, const char *from, uint64_t bytes, const struc
 static void print_point(const struct backup_vm *vm, const struct backup_point *point,
 			const struct vault_settings *settings)
 {
-	const char *from = "-";
+	_cleanup_(freep) char *owner = *point->from ? peer_room_owner(vm->path) : NULL;
+	const char *from = owner ?: "-";
 
 	for (size_t i = 0; i < settings->n_clusters; i++)
 		if (strcmp(settings->clusters[i].key, point->from) == 0)
 			from = settings->clusters[i].name;
 	print_row((time_t)(point->arrived_ms / 1000), from, backup_point_bytes(point), vm,
-		  point->name, point->flaw ? " (cannot be read)" : "");
+		  point->name,
+		  point->flaw			     ? " (cannot be read)"
+		  : backup_point_is_encrypted(point) ? " (encrypted)"
+						     : "");
 }
 
 static void print_records(const struct backup_vm *vm)

@@ -3,6 +3,10 @@
 
 sbin_PROGRAMS += %D%/clusterd-vault
 %C%_clusterd_vault_SOURCES = \
+	%D%/alarm.c \
+	%D%/alarm.h \
+	%D%/clock.c \
+	%D%/clock.h \
 	%D%/expire.c \
 	%D%/expire.h \
 	%D%/list.c \

@@ -12,6 +12,8 @@
 #include "config.h"
 
 #include "backup/file.h"
+#include "backup/vault/alarm.h"
+#include "backup/vault/clock.h"
 #include "backup/vault/expire.h"
 #include "backup/vault/list.h"
 #include "backup/vault/setup.h"
@@ -26,19 +28,70 @@ static const char usage[] =
 	"  setup OPTION...          set up the vault, or change the given settings\n"
 	"    --directory DIR        store the backups in this directory\n"
 	"    --days N               keep each backup N days after the next one arrives\n"
+	"    --keep RULES           also keep the first of each period, like 30d,8w,12m\n"
 	"    --accept NAME=TOKEN    accept a cluster's backups (clusterctl peer token)\n"
 	"    --forget NAME          stop accepting a cluster; its backups are kept\n"
 	"    --room NAME=SIZE       limit the space a cluster may use (default: all)\n"
+	"    --allow-restore NAME=TIME  let a cluster read its backups, like paris=8h\n"
+	"    --silent-after TIME    raise the alarm after this long (default: 2d)\n"
+	"    --alarm PROGRAM        run this program with the text of each alarm\n"
 	"    --port N               listen on this TCP port (default: 16524)\n"
 	"    --address IP           listen only on this address (default: all)\n"
 	"  show                     show settings and how to add the vault to a cluster\n"
 	"  list                     list what has arrived, when, and the space it uses\n"
+	"  check                    fail if a cluster is silent or the clock has jumped\n"
+	"  accept-clock             trust the clock again after a jump or a long outage\n"
 	"  serve                    receive backups; clusterd-vault.service runs this\n\n"
 	"  clusterd-vault setup --directory /srv/vault --days 30 --accept paris=TOKEN\n";
+
+struct vault {
+	const char *folder, *directory;
+};
+
+/* Points that arrive by a clock that is behind would all expire once it is right. */
+static int may_receive(const void *context, struct buf *why)
+{
+	const struct vault *vault = context;
+	_cleanup_(buf_free) struct buf text = { 0 };
+
+	if (vault_clock_judge(vault->directory, clock_wall_ms(), &text) == VAULT_CLOCK_BEHIND)
+		return backup_fail(why, -ETIME, "%s", buf_str(&text));
+	return 0;
+}
+
+static int may_restore(const void *context, const struct peer_partner *partner, struct buf *why)
+{
+	const struct vault *vault = context;
+	_cleanup_(vault_settings_free) struct vault_settings now = { 0 };
+	int r = vault_settings_read(vault->folder, &now, why);
+
+	/* The service may not have been restarted since an intruder's key was forgotten. */
+	for (size_t i = 0; r == 0 && i < now.n_clusters; i++)
+		if (strcmp(now.clusters[i].key, partner->key) == 0 &&
+		    strcmp(now.clusters[i].name, partner->name) == 0 &&
+		    vault_settings_restore_ms(&now, partner->name))
+			return 0;
+	return r ?: backup_fail(why, -EACCES,
+				"the vault gives out no backups until you run this on it: "
+				"clusterd-vault setup --allow-restore %s=8h", partner->name);
+}
+
+static void keep_house(const struct vault_settings *settings, struct vault_alarm *alarm)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	uint64_t now_ms = clock_wall_ms();
+
+	if (vault_clock_judge(settings->directory, now_ms, &why) == VAULT_CLOCK_TRUSTED) {
+		vault_clock_note(settings->directory, now_ms);
+		vault_expire(settings, now_ms);
+	}
+	vault_alarm_run(settings, alarm);
+}
 
 static int start_expiring(const struct vault_settings *settings, int listener, struct buf *why)
 {
 	pid_t parent = getpid(), pid = fork();
+	struct vault_alarm alarm = { 0 };
 
 	if (pid != 0)
 		return pid > 0 ? 0
@@ -47,7 +100,7 @@ static int start_expiring(const struct vault_settings *settings, int listener, s
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	close(listener);
 	while (getppid() == parent) {
-		vault_expire(settings->directory, settings->days, clock_wall_ms());
+		keep_house(settings, &alarm);
 		clock_sleep(EXPIRE_EVERY_MS);
 	}
 	_exit(0);
@@ -78,7 +131,10 @@ static int serve(const char *folder, const struct vault_settings *settings, stru
 {
 	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
 	struct peer_partner partners[VAULT_CLUSTERS_MAX];
-	const struct peer_site site = { &identity, partners, settings->n_clusters, NULL };
+	const struct vault vault = { folder, settings->directory };
+	const struct peer_site site = { &identity, partners, settings->n_clusters,
+					.may_receive = may_receive, .may_restore = may_restore,
+					.context = &vault };
 	_cleanup_(freep) char *key_path = vault_key_path(folder);
 	_cleanup_(closep) int fd = -1;
 	int r = peer_identity_load(key_path, &identity, why);
@@ -106,7 +162,8 @@ static int run_command(const char *folder, int argc, char **argv, struct buf *wh
 		const char *word;
 		int (*run)(const char *folder, const struct vault_settings *settings,
 			   struct buf *why);
-	} commands[] = { { "show", vault_show }, { "list", vault_list }, { "serve", serve } };
+	} commands[] = { { "show", vault_show }, { "list", vault_list }, { "serve", serve },
+			 { "check", vault_check }, { "accept-clock", vault_clock_accept } };
 	_cleanup_(vault_settings_free) struct vault_settings settings = { 0 };
 
 	if (argc > 0 && strcmp(argv[0], "setup") == 0)
@@ -116,8 +173,8 @@ static int run_command(const char *folder, int argc, char **argv, struct buf *wh
 			return vault_settings_read(folder, &settings, why)
 				       ?: commands[i].run(folder, &settings, why);
 	return backup_fail(why, -EINVAL,
-			   "the command must be setup (with options), show, list or serve: see "
-			   "clusterd-vault --help");
+			   "the command must be setup (with options), show, list, check, "
+			   "accept-clock or serve: see clusterd-vault --help");
 }
 
 int main(int argc, char **argv)

@@ -7,7 +7,9 @@
 
 #include "backup/point.h"
 #include "base/mem.h"
+#include "base/retention.h"
 #include "base/text.h"
+#include "process/clock.h"
 
 #define FILE_NAME "vault.json"
 
@@ -22,6 +24,7 @@ void vault_settings_free(struct vault_settings *settings)
 {
 	json_decref(steal_ptr(settings->json));
 	json_decref(steal_ptr(settings->rooms));
+	json_decref(steal_ptr(settings->restores));
 }
 
 const struct peer_partner *vault_settings_find(const struct vault_settings *settings,
@@ -36,6 +39,28 @@ const struct peer_partner *vault_settings_find(const struct vault_settings *sett
 uint64_t vault_settings_room(const struct vault_settings *settings, const char *name)
 {
 	return (uint64_t)json_integer_value(json_object_get(settings->rooms, name));
+}
+
+uint64_t vault_settings_restore_ms(const struct vault_settings *settings, const char *name)
+{
+	json_int_t from_ms, until_ms, now_ms = (json_int_t)clock_wall_ms();
+
+	if (json_unpack(json_object_get(settings->restores, name), "[I I]", &from_ms, &until_ms) ||
+	    now_ms < from_ms || now_ms >= until_ms)
+		return 0;
+	return (uint64_t)(until_ms - now_ms);
+}
+
+static bool parse_optional(struct vault_settings *settings)
+{
+	json_int_t silent_ms = VAULT_SILENT_DEFAULT_MS;
+
+	settings->restores = json_incref(json_object_get(settings->json, "restores"));
+	if (json_unpack(settings->json, "{s?s s?s s?I}", "keep", &settings->keep, "alarm",
+			&settings->alarm, "silent_ms", &silent_ms) < 0 || silent_ms < 1)
+		return false;
+	settings->silent_ms = (uint64_t)silent_ms;
+	return !settings->keep || retention_parse(settings->keep, &(struct retention){ 0 }) == 0;
 }
 
 static bool parse_rooms(struct vault_settings *settings)
@@ -73,7 +98,7 @@ static bool parse(struct vault_settings *settings)
 		    !backup_valid_sha256(cluster->key))
 			return false;
 	}
-	return parse_rooms(settings);
+	return parse_rooms(settings) && parse_optional(settings);
 }
 
 int vault_settings_read(const char *folder, struct vault_settings *settings, struct buf *why)
@@ -96,7 +121,7 @@ int vault_settings_write(const char *folder, const struct vault_settings *settin
 {
 	_cleanup_(freep) char *path = mem_printf("%s/" FILE_NAME, folder);
 	_cleanup_(json_decrefp) json_t *json = NULL;
-	json_t *clusters = json_array(), *rooms = json_object();
+	json_t *clusters = json_array(), *rooms = json_object(), *restores = json_object();
 	int r;
 
 	for (size_t i = 0; i < settings->n_clusters; i++) {
@@ -106,10 +131,14 @@ int vault_settings_write(const char *folder, const struct vault_settings *settin
 							  settings->clusters[i].key));
 		if (vault_settings_room(settings, name))
 			json_object_set(rooms, name, json_object_get(settings->rooms, name));
+		if (vault_settings_restore_ms(settings, name))
+			json_object_set(restores, name, json_object_get(settings->restores, name));
 	}
-	json = json_pack("{ss ss* si si so so}", "directory", settings->directory, "address",
-			 settings->address, "days", (int)settings->days, "port", settings->port,
-			 "clusters", clusters, "rooms", rooms);
+	json = json_pack("{ss ss* si si so so ss* ss* sI so}", "directory", settings->directory,
+			 "address", settings->address, "days", (int)settings->days, "port",
+			 settings->port, "clusters", clusters, "rooms", rooms, "keep",
+			 settings->keep, "alarm", settings->alarm, "silent_ms",
+			 (json_int_t)settings->silent_ms, "restores", restores);
 	r = backup_file_write_json(path, json);
 	/* The service reads it, and it holds no secret. */
 	if (r == 0 && chmod(path, 0644) < 0)

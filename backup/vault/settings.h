@@ -8,6 +8,8 @@
 #include "backup/peer/listen.h"
 
 enum { VAULT_DAYS_MAX = 36500, VAULT_CLUSTERS_MAX = 64, VAULT_NAME_MAX = 63 };
+#define VAULT_DAY_MS (UINT64_C(24) * 3600 * 1000)
+#define VAULT_SILENT_DEFAULT_MS (2 * VAULT_DAY_MS)
 #define VAULT_ROOM_MIN (UINT64_C(1) << 20)
 #define VAULT_ROOM_MAX (UINT64_C(1) << 60)
 
@@ -22,6 +24,10 @@ struct vault_settings {
 	struct peer_partner clusters[VAULT_CLUSTERS_MAX];
 	size_t n_clusters;
 	json_t *rooms; /* bytes by name, of those that have a limit; may be NULL */
+	const char *keep;  /* base/retention.h, beyond the days; NULL: nothing */
+	const char *alarm; /* the path of a program; NULL: none */
+	uint64_t silent_ms;
+	json_t *restores; /* by name: from and until when it may restore; may be NULL */
 };
 
 /* -ENOENT: it is not set up. Free the settings also after a failure. */
@@ -35,6 +41,9 @@ const struct peer_partner *vault_settings_find(const struct vault_settings *sett
 					       const char *name);
 /* In bytes; 0: no limit. */
 uint64_t vault_settings_room(const struct vault_settings *settings, const char *name);
+
+/* For how long that cluster may still begin a restore; 0: it may not. */
+uint64_t vault_settings_restore_ms(const struct vault_settings *settings, const char *name);
 
 /* For the caller to free. */
 char *vault_key_path(const char *folder);

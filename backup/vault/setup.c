@@ -17,7 +17,9 @@
 #include "backup/peer/token.h"
 #include "backup/store.h"
 #include "base/mem.h"
+#include "base/retention.h"
 #include "base/text.h"
+#include "process/clock.h"
 
 #define USER "clusterd-vault"
 
@@ -53,7 +55,7 @@ static bool forget(struct vault_settings *settings, const char *word)
 	return settings->n_clusters < before;
 }
 
-/* This and the next two return what is wrong with the value; NULL: nothing. */
+/* This and the next functions return what is wrong with the value; NULL: nothing. */
 static const char *accept_cluster(struct setup *setup, const char *value)
 {
 	_cleanup_(freep) char *name = mem_strndup(value, strcspn(value, "="));
@@ -97,6 +99,48 @@ static const char *limit_room(struct vault_settings *settings, const char *value
 	return NULL;
 }
 
+static const char *allow_restore(struct vault_settings *settings, const char *value)
+{
+	_cleanup_(freep) char *name = mem_strndup(value, strcspn(value, "="));
+	const char *time = strchr(value, '=') ? strchr(value, '=') + 1 : "";
+	uint64_t ms = 0, now_ms = clock_wall_ms();
+
+	if (strcmp(time, "no") != 0 &&
+	    (text_parse_duration(time, &ms) < 0 || ms > 30 * VAULT_DAY_MS))
+		return "specify NAME=TIME with at most 30d, such as paris=8h, or NAME=no";
+	if (!vault_settings_find(settings, name))
+		return "the vault knows no cluster with that name: put --accept before this option";
+	settings->restores = settings->restores ?: json_object();
+	json_object_set_new(settings->restores, name,
+			    json_pack("[I I]", (json_int_t)now_ms, (json_int_t)(now_ms + ms)));
+	return NULL;
+}
+
+static const char *take_policy(struct vault_settings *settings, const char *option,
+			       const char *value)
+{
+	const char *or_none = strcmp(value, "no") ? value : NULL;
+
+	if (strcmp(option, "--allow-restore") == 0)
+		return allow_restore(settings, value);
+	if (strcmp(option, "--keep") == 0) {
+		if (or_none && retention_parse(value, &(struct retention){ 0 }) < 0)
+			return "specify rules for at most 200 backups, such as 30d,8w,12m, or no";
+		settings->keep = or_none;
+	} else if (strcmp(option, "--silent-after") == 0) {
+		if (text_parse_duration(value, &settings->silent_ms) < 0 || !settings->silent_ms ||
+		    settings->silent_ms > VAULT_DAYS_MAX * VAULT_DAY_MS)
+			return "specify a time such as 36h or 8d";
+	} else if (strcmp(option, "--alarm") == 0) {
+		if (or_none && (value[0] != '/' || access(value, X_OK) < 0))
+			return "specify the absolute path of a program, or no";
+		settings->alarm = or_none;
+	} else {
+		return "setup has no such option: see clusterd-vault --help";
+	}
+	return NULL;
+}
+
 static const char *take_option(struct setup *setup, const char *option, const char *value)
 {
 	struct vault_settings *settings = &setup->settings;
@@ -127,7 +171,7 @@ static const char *take_option(struct setup *setup, const char *option, const ch
 			return "specify an IP address of this machine, or all";
 		settings->address = strcmp(value, "all") ? value : NULL;
 	} else {
-		return "setup has no such option: see clusterd-vault --help";
+		return take_policy(settings, option, value);
 	}
 	return NULL;
 }
@@ -226,9 +270,28 @@ static int check_reach(const char *directory, struct buf *why)
 	return 0;
 }
 
+static void print_clusters(const struct vault_settings *settings)
+{
+	for (size_t i = 0; i < settings->n_clusters; i++) {
+		const char *name = settings->clusters[i].name;
+		uint64_t room = vault_settings_room(settings, name);
+		uint64_t restore_ms = vault_settings_restore_ms(settings, name);
+		char size[TEXT_QUANTITY_SIZE], time[TEXT_QUANTITY_SIZE];
+
+		printf("accepts    %s (key %.16s), room: %s%s%s\n", name, settings->clusters[i].key,
+		       room ? text_format_bytes(size, room) : "no limit",
+		       restore_ms ? "; may restore for " : "",
+		       restore_ms ? text_format_ms(time, restore_ms) : "");
+	}
+	if (!settings->n_clusters)
+		printf("accepts    no cluster yet: clusterd-vault setup --accept NAME=TOKEN\n");
+}
+
 int vault_setup(const char *folder, int argc, char **argv, struct buf *why)
 {
-	_cleanup_(setup_free) struct setup setup = { .settings.port = PEER_PORT_DEFAULT };
+	_cleanup_(setup_free) struct setup setup = {
+		.settings = { .port = PEER_PORT_DEFAULT, .silent_ms = VAULT_SILENT_DEFAULT_MS }
+	};
 	int r = vault_settings_read(folder, &setup.settings, why);
 	const char *before = setup.settings.directory;
 
@@ -249,6 +312,11 @@ int vault_setup(const char *folder, int argc, char **argv, struct buf *why)
 		r = vault_settings_write(folder, &setup.settings, why);
 	if (r < 0)
 		return r;
+	/* The service reads this permission for each request. */
+	if (argc == 2 && strcmp(argv[0], "--allow-restore") == 0) {
+		print_clusters(&setup.settings);
+		return 0;
+	}
 	printf("To start the vault with these settings, run:\n\n"
 	       "    systemctl enable clusterd-vault && systemctl restart clusterd-vault\n\n");
 	return vault_show(folder, &setup.settings, why);
@@ -281,7 +349,7 @@ int vault_show(const char *folder, const struct vault_settings *settings, struct
 	_cleanup_(buf_free) struct buf addresses = { 0 };
 	struct peer_token token = { settings->port, true };
 	int r = peer_identity_load(key_path, &identity, why);
-	char text[PEER_TOKEN_TEXT_SIZE];
+	char text[PEER_TOKEN_TEXT_SIZE], time[TEXT_QUANTITY_SIZE];
 	struct utsname host = { 0 };
 
 	if (r < 0)
@@ -296,16 +364,11 @@ int vault_show(const char *folder, const struct vault_settings *settings, struct
 	host.nodename[strcspn(host.nodename, ".")] = '\0';
 	printf("directory  %s\ndays       %u\nport       %u\n", settings->directory, settings->days,
 	       settings->port);
-	for (size_t i = 0; i < settings->n_clusters; i++) {
-		uint64_t room = vault_settings_room(settings, settings->clusters[i].name);
-		char size[TEXT_QUANTITY_SIZE];
-
-		printf("accepts    %s (key %.16s), room: %s\n", settings->clusters[i].name,
-		       settings->clusters[i].key,
-		       room ? text_format_bytes(size, room) : "no limit");
-	}
-	if (!settings->n_clusters)
-		printf("accepts    no cluster yet: clusterd-vault setup --accept NAME=TOKEN\n");
+	printf("keep       %s\nalarm      after %s of silence, to the journal%s%s\n",
+	       settings->keep ?: "nothing beyond the days",
+	       text_format_ms(time, settings->silent_ms), settings->alarm ? " and " : "",
+	       settings->alarm ?: "");
+	print_clusters(settings);
 	printf("\n"
 	       "Run this on each of these clusters:\n\n"
 	       "    clusterctl peer add %s %s --token %s\n",

@@ -18,6 +18,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/backup/disk_server.h"
 #include "clusterctl/cli/subprocess.h"
 #include "process/clock.h"
 #include "process/run.h"
@@ -74,17 +75,19 @@ int guest_mount_check_directory(const char *typed, char **ret_directory, struct 
 /* ---------------------------------------------------------------- the keeper */
 
 /* Returns when the mount has ended or failed. True: ended. */
-static bool run_guestmount(const struct guest_mount *mount, const char *filesystem,
-			   struct buf *ret_errors)
+static bool run_guestmount(const struct guest_mount *mount, const struct argv *disks,
+			   const char *filesystem, struct buf *ret_errors)
 {
 	_cleanup_(argv_free) struct argv words = { 0 };
 	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX, .directory = "/",
 				 .keeps_environment = true, .death_signal = SIGTERM };
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 
-	argv_add_all(&words, "guestmount", "--ro", "--no-fork", "--format=qcow2", NULL);
-	for (size_t i = 0; i < mount->images_n; i++)
-		argv_add_all(&words, "-a", mount->images[i], NULL);
+	argv_add_all(&words, "guestmount", "--ro", "--no-fork",
+		     backup_point_is_encrypted(mount->point) ? "--format=raw" : "--format=qcow2",
+		     NULL);
+	for (size_t i = 0; i < disks->count; i++)
+		argv_add_all(&words, "-a", disks->items[i], NULL);
 	argv_add_all(&words, filesystem ? "-m" : "-i", filesystem, NULL);
 	argv_add_all(&words, "-o", "ro", "-o", "noexec", "-o", NULL);
 	argv_addf(&words, "fsname=" SOURCE "%d", (int)getpid());
@@ -107,23 +110,23 @@ static void read_filesystems(const char *errors, struct argv *ret)
 	}
 }
 
-static void keep_mounted(const struct guest_mount *mount, struct buf *why)
+static void keep_mounted(const struct guest_mount *mount, const struct argv *disks, struct buf *why)
 {
 	_cleanup_(buf_free) struct buf errors = { 0 };
 	_cleanup_(argv_free) struct argv found = { 0 };
 	_cleanup_(freep) char *list = NULL;
 
-	if (run_guestmount(mount, mount->filesystem, &errors))
+	if (run_guestmount(mount, disks, mount->filesystem, &errors))
 		return;
 	/* Both "no operating system was found" and "multi-boot operating systems" have these. */
 	if (!mount->filesystem && strstr(buf_str(&errors), "operating system"))
-		run_guestmount(mount, NO_FILESYSTEM, &errors);
+		run_guestmount(mount, disks, NO_FILESYSTEM, &errors);
 	read_filesystems(buf_str(&errors), &found);
 	if (!mount->filesystem && found.count == 1) {
 		_cleanup_(freep) char *only = mem_strndup(found.items[0],
 							  strcspn(found.items[0], " "));
 
-		if (run_guestmount(mount, only, &errors))
+		if (run_guestmount(mount, disks, only, &errors))
 			return;
 		argv_free(&found);
 	}
@@ -142,6 +145,35 @@ static void keep_mounted(const struct guest_mount *mount, struct buf *why)
 			   (int)strcspn(buf_str(&errors), "\n"), buf_str(&errors));
 }
 
+/* libguestfs cannot pass a key to QEMU, so it gets an encrypted disk from a server. */
+static void serve_and_mount(const struct guest_mount *mount, struct buf *why)
+{
+	const struct backup_point *point = mount->point;
+	_cleanup_(freep) struct disk_server *servers =
+		mem_new_array(struct disk_server, point->n_disks);
+	_cleanup_(argv_free) struct argv disks = { 0 };
+	char directory[] = "/run/clusterd-mount.XXXXXX";
+	bool serves = backup_point_is_encrypted(point);
+
+	if (serves && !mkdtemp(directory))
+		buf_printf(why, "%s cannot be created: %s", directory, strerror(errno));
+	for (size_t i = 0; !why->len && i < point->n_disks; i++) {
+		_cleanup_(freep) char *image =
+			backup_point_image_path(point, point->disks[i].target);
+
+		if (!serves)
+			argv_add(&disks, image);
+		else if (disk_server_start(&servers[i], point, i, directory, false, why) == 0)
+			argv_addf(&disks, "nbd://?socket=%s", servers[i].socket);
+	}
+	if (!why->len)
+		keep_mounted(mount, &disks, why);
+	for (size_t i = 0; i < point->n_disks; i++)
+		disk_server_stop(&servers[i]);
+	if (serves)
+		rmdir(directory);
+}
+
 static _Noreturn void be_keeper(const struct guest_mount *mount, int report)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -154,7 +186,7 @@ static _Noreturn void be_keeper(const struct guest_mount *mount, int report)
 	/* With the other backend, libvirt would give the store's files to QEMU's user. */
 	setenv("LIBGUESTFS_BACKEND", "direct", 1);
 	setenv("LC_ALL", "C", 1);
-	keep_mounted(mount, &why);
+	serve_and_mount(mount, &why);
 	(void)!write(report, buf_str(&why), why.len);
 	_exit(EXIT_SUCCESS);
 }

@@ -10,11 +10,11 @@
 
 #include <stddef.h>
 
+#include "backup/point.h"
 #include "base/buf.h"
 
 struct guest_mount {
-	const char *const *images; /* qcow2 files whose chains are checked */
-	size_t images_n;
+	const struct backup_point *point; /* its chains are checked */
 	const char *directory;  /* absolute, without symbolic links */
 	const char *filesystem; /* /dev/sda1; NULL: the guest's system, else its only one */
 };

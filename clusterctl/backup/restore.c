@@ -5,11 +5,15 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
+#include "api/json_field.h"
 #include "backup/chain.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/backup/unlock.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/report/show.h"
 #include "domain/clone.h"
@@ -19,7 +23,7 @@
 #include "wire/message.h"
 #include "wire/utf8.h"
 
-enum { TPM_STATE_MAX = 1 << 20 };
+enum { TPM_STATE_MAX = 1 << 20, SMALL_FILE_MAX = 128 << 20 };
 
 /* ---- its sums ---- */
 
@@ -77,9 +81,11 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 	job_begin(restore->import.ctl, restore->import.name ?: point->vm);
 	job_step(reading.total, "verifying checksums");
 	ctl_say("Verifying the checksums of %s", point->name);
-	r = target ? check_one_disk(point, target, &reading, &progress, &why) : 0;
+	r = restore->damaged ? restore_find_damage(restore, &progress, &why)
+	    : target	     ? check_one_disk(point, target, &reading, &progress, &why)
+			     : 0;
 	/* Only the check of the whole point looks for the newest good one. */
-	if (!target || r == -EBADMSG) {
+	if (!restore->damaged && (!target || r == -EBADMSG)) {
 		_cleanup_(buf_free) struct buf whole = { 0 };
 		int of_whole = backup_sums_check(point, &progress, &whole);
 
@@ -94,21 +100,37 @@ bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
 	restore->is_damaged = r == -EBADMSG;
 	if (restore->is_damaged && !cli_has(restore->import.call, "from"))
 		store_tell_bad_point(restore->import.ctl, point, NULL, buf_str(&why));
-	if (restore->is_damaged && point->n_disks)
-		buf_printf(&why, ". To salvage the readable part of a disk without verification, "
-			   "run: qemu-img convert --salvage -f qcow2 -O raw "
-			   "%s/%s" BACKUP_IMAGE_ENDING " FILE",
-			   point->path, target ?: point->disks[0].target);
+	if (restore->is_damaged && point->n_disks && !restore->damaged)
+		buf_append_str(&why, ". To restore what is left of it, use clusterctl vm backup "
+			       "restore with --damaged --as NAME");
 	if (r < 0)
 		*ret_error = store_error(r, &why);
 	return r == 0;
+}
+
+bool restore_point_is_still_there(const struct restore *restore, struct ctl_error *ret_error)
+{
+	const struct backup_point *point = restore->found.point;
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const char *target = cli_value(restore->import.call, "disk");
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+
+	if (!point->has_block_sums || restore->damaged ||
+	    (target ? backup_chain_read(point, target, &chain, &why)
+		    : backup_chain_check(point, &why)) == 0)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "stale",
+				    "%s has changed during the restore, so the copy was discarded: "
+				    "%s", point->name, buf_str(&why));
+	return false;
 }
 
 /* A file that cannot be used may be damaged, and then the sums name a better point. */
 static bool refuse_point(struct restore *restore, int error, const struct buf *why,
 			 struct ctl_error *ret_error)
 {
-	if (cli_has(restore->import.call, "plan") || restore_check_sums(restore, ret_error))
+	if (cli_has(restore->import.call, "plan") || restore->damaged ||
+	    restore_check_sums(restore, ret_error))
 		*ret_error = store_error(error, why);
 	restore->is_damaged |= error == -EBADMSG;
 	return false;
@@ -134,17 +156,29 @@ static struct import_copy *add_file(struct restore *restore, const char *what, c
 static int take_disk(struct restore *restore, const struct backup_disk *disk, struct buf *why)
 {
 	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(backup_source_free) struct backup_source source = { 0 };
+	const struct backup_point *point = restore->found.point;
 	struct import_copy *copy;
-	int r;
+	int r = 0;
 
 	if (restore->disks_n == IMPORT_DISKS_MAX)
 		return backup_fail(why, -E2BIG,
 				   "at most %d disks can be restored at a time: use --disk",
 				   IMPORT_DISKS_MAX);
-	r = backup_chain_read(restore->found.point, disk->target, &chain, why);
+	if (restore->damaged)
+		backup_chain_read_rest(point, disk->target, &chain);
+	if (!chain.n) {
+		backup_chain_free(&chain);
+		r = backup_chain_read(point, disk->target, &chain, why);
+	}
+	if (r == 0 && (restore->damaged || backup_point_is_encrypted(point)))
+		r = backup_chain_source(&chain, &source, why);
 	if (r < 0)
 		return r;
 	copy = add_file(restore, disk->target, chain.images[0], "qcow2", disk->size);
+	copy->image.spelled = steal_ptr(source.name);
+	copy->image.object = steal_ptr(source.object);
+	copy->image.is_salvaged = restore->damaged;
 	if (strcmp(disk->format, "qcow2") == 0)
 		copy->format = "qcow2";
 	restore->disks_n++;
@@ -156,38 +190,72 @@ static int read_own_file(const struct restore *restore, const char *name, size_t
 			 struct buf *ret, struct buf *why)
 {
 	const struct backup_point *point = restore->found.point;
-	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, name);
-	int r = backup_file_read(path, max, ret);
+	int r = backup_point_get(point, name, max, ret, why);
 
-	if (r < 0)
-		return backup_fail_at(why, r, path);
-	if (cli_has(restore->import.call, "plan"))
-		return 0;
+	if (r < 0 || cli_has(restore->import.call, "plan"))
+		return r;
 	return backup_sums_check_file(point, name, NULL, why);
 }
 
-/* It goes into the drive that the point's definition has a seed in. */
-static void take_seed(struct restore *restore)
+/* With --damaged, the VM does without such a file if that is damaged. */
+static bool has_usable_file(const struct restore *restore, const char *name)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (!backup_point_file(restore->found.point, name))
+		return false;
+	if (!restore->damaged ||
+	    backup_sums_check_file(restore->found.point, name, NULL, &why) != -EBADMSG)
+		return true;
+	ctl_say("Warning: %s, and is left out", buf_str(&why));
+	return false;
+}
+
+/* qemu-img gets the content of an encrypted file from this process's memory. */
+static int add_small_file(struct restore *restore, const char *what, const char *name,
+			  struct buf *why)
 {
 	const struct backup_point *point = restore->found.point;
-	const struct backup_file *seed = backup_point_file(point, BACKUP_SEED);
-	_cleanup_(freep) char *path = mem_printf("%s/" BACKUP_SEED, point->path);
+	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, name);
+	struct restore_file *file = &restore->files[restore->files_n];
+	_cleanup_(seal_wipe_buf) struct buf clear = { 0 };
+	int r;
+
+	add_file(restore, what, path, "raw", backup_point_file(point, name)->sum.length);
+	if (!backup_point_is_encrypted(point))
+		return 0;
+	r = backup_point_get(point, name, SMALL_FILE_MAX, &clear, why);
+	if (r < 0)
+		return r;
+	file->clear_fd = memfd_create(name, MFD_CLOEXEC);
+	r = file->clear_fd < 0 ? -errno : file_write_all(file->clear_fd, clear.data, clear.len);
+	file->copy.image.size = clear.len;
+	file->copy.image.spelled =
+		mem_printf("json:{\"driver\":\"raw\",\"file\":{\"driver\":\"file\",\"filename\":"
+			   "\"/proc/%d/fd/%d\"}}", (int)getpid(), file->clear_fd);
+	return r < 0 ? backup_fail(why, r, "%s cannot be decrypted: %s", path, strerror(-r)) : 0;
+}
+
+/* It goes into the drive that the point's definition has a seed in. */
+static int take_seed(struct restore *restore, struct buf *failure)
+{
 	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
 	const char *xml = restore->definition;
 	char why[DOMAIN_WHY_SIZE];
 
-	if (!seed || seed_is_asked(&restore->import.seed) ||
+	if (seed_is_asked(&restore->import.seed) || !has_usable_file(restore, BACKUP_SEED) ||
 	    domain_essence_read(xml, strlen(xml), NULL, &essence, why, sizeof(why)) < 0)
-		return;
-	for (size_t i = 0; !restore->seed && i < essence->n_disks; i++) {
+		return 0;
+	for (size_t i = 0; i < essence->n_disks; i++) {
 		const Wire__Disk *disk = essence->disks[i];
 
 		if (!domain_disk_is_seed(disk) || !text_valid_name(disk->target, BACKUP_NAME_MAX) ||
 		    restore_disk(restore, disk->target))
 			continue;
-		add_file(restore, disk->target, path, "raw", seed->sum.length);
-		restore->seed = &restore->files[restore->files_n - 1];
+		restore->seed = &restore->files[restore->files_n];
+		return add_small_file(restore, disk->target, BACKUP_SEED, failure);
 	}
+	return 0;
 }
 
 bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error)
@@ -219,27 +287,26 @@ bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error)
 static int take_other_files(struct restore *restore, struct buf *why)
 {
 	const struct backup_point *point = restore->found.point;
-	const struct backup_file *variables = backup_point_file(point, BACKUP_NVRAM);
-	_cleanup_(freep) char *path = mem_printf("%s/" BACKUP_NVRAM, point->path);
 	_cleanup_(buf_free) struct buf xml = { 0 };
 	int r = read_own_file(restore, BACKUP_DEFINITION, DOMAIN_XML_MAX, &xml, why);
 
 	if (r == 0 && !wire_text_ok(buf_str(&xml), xml.len, true))
 		r = backup_fail(why, -EBADMSG, BACKUP_DEFINITION " of %s is not a text file",
 				point->name);
-	if (r == 0 && backup_point_file(point, BACKUP_TPM))
+	if (r < 0 && restore->damaged)
+		buf_append_str(why, ": restore each disk with --damaged --disk TARGET --to FILE");
+	if (r == 0 && has_usable_file(restore, BACKUP_TPM))
 		r = read_own_file(restore, BACKUP_TPM, TPM_STATE_MAX, &restore->tpm, why);
+	if (r == 0 && has_usable_file(restore, BACKUP_NVRAM))
+		r = add_small_file(restore, "nvram", BACKUP_NVRAM, why);
 	if (r < 0)
 		return r;
-	if (variables)
-		add_file(restore, "nvram", path, "raw", variables->sum.length);
 	restore->definition = buf_steal_str(&xml);
-	take_seed(restore);
 	restore->settings = json_object();
 	for (size_t i = 0; i < point->n_settings; i++)
 		json_object_set_new(restore->settings, point->settings[i].key,
 				    json_string(point->settings[i].value));
-	return 0;
+	return take_seed(restore, why);
 }
 
 static bool has_disk(const struct backup_point *point, const char *target,
@@ -253,6 +320,27 @@ static bool has_disk(const struct backup_point *point, const char *target,
 		buf_printf(&targets, "%s%s", i ? ", " : "; it has ", point->disks[i].target);
 	*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "%s has no disk %s%s", point->name,
 				    target ? target : "at all", buf_str(&targets));
+	return false;
+}
+
+/* An older point still has a disk that is now left out, whose present data no backup has. */
+static bool is_skipped_today(const struct restore *restore, const struct backup_disk *then)
+{
+	const json_t *vm, *disk;
+	size_t v, d;
+
+	json_array_foreach(restore->import.vms, v, vm) {
+		const char *target = then->target;
+
+		if (!field_is(vm, "uuid", restore->found.point->uuid))
+			continue;
+		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d,
+				   disk)
+			if (field_is(disk, "source", then->source))
+				target = field_text(disk, "target");
+		return cli_has(restore->import.call, "in-place") &&
+		       text_list_has(field_text(json_object_get(vm, "backup"), "skip"), target);
+	}
 	return false;
 }
 
@@ -274,8 +362,10 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 	query.vms = import->vms;
 	query.volumes = import->volumes;
 	if (!find_point(ctl, &query, &restore->found, ret_error) ||
-	    !has_disk(restore->found.point, target, ret_error))
+	    !has_disk(restore->found.point, target, ret_error) ||
+	    !unlock_point(ctl, restore->found.point, ret_error))
 		return false;
+	restore->damaged = cli_has(call, "damaged") ? json_array() : NULL;
 	point = restore->found.point;
 	ctl_say("%s: %s as it was at %s", point->name, restore->found.name,
 		show_time(time, (json_int_t)point->at_ms));
@@ -285,7 +375,8 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 			"that is not partial, run clusterctl vm backup list %s",
 			restore->found.name);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
-		if (!target || strcmp(point->disks[i].target, target) == 0)
+		if (target ? strcmp(point->disks[i].target, target) == 0
+			   : !is_skipped_today(restore, &point->disks[i]))
 			r = take_disk(restore, &point->disks[i], &why);
 	if (r == 0 && !target)
 		r = take_other_files(restore, &why);
@@ -300,7 +391,10 @@ void restore_close(struct restore *restore)
 		free(file->copy.what);
 		free(file->copy.file);
 		free(file->path);
+		if (file->clear_fd)
+			closep(&file->clear_fd);
 	}
+	json_decref(restore->damaged);
 	new_disks_free(&restore->devices);
 	free(restore->definition);
 	free(restore->original);

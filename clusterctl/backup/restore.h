@@ -7,6 +7,7 @@
 #ifndef CLUSTERCTL_BACKUP_RESTORE_H
 #define CLUSTERCTL_BACKUP_RESTORE_H
 
+#include "backup/file.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/import/import.h"
 #include "clusterctl/vm/new_disk.h"
@@ -17,6 +18,7 @@ struct restore_file {
 	const char *volume;		/* the path of the one that it goes to */
 	char *path;			/* NULL: it is not restored */
 	bool has_landed;
+	int clear_fd;			/* has the content of an encrypted file; 0: none has */
 };
 
 enum { RESTORE_MARK_SIZE = 10 };
@@ -37,6 +39,7 @@ struct restore {
 	char mark[RESTORE_MARK_SIZE];	/* ends the stem of each file; "": nothing does */
 	bool keeps_genid;		/* the guest does not go back in time */
 	bool is_damaged;		/* the point was found to be; an older one may be good */
+	json_t *damaged;		/* with --damaged: the ranges; else NULL */
 	json_t **kept_answer;		/* as for ctl_keep_json(); NULL: it is printed */
 };
 
@@ -51,6 +54,11 @@ struct restore_file *restore_variables(struct restore *restore);
 
 /* Reads all that the files are made of, and compares it with the sums. */
 bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error);
+/* restore_salvage.c: the same for --damaged, which names the damage instead of refusing it. */
+int restore_find_damage(struct restore *restore, const struct backup_progress *progress,
+			struct buf *why);
+/* After the copy: a store without locks lets a removal change the images meanwhile. */
+bool restore_point_is_still_there(const struct restore *restore, struct ctl_error *ret_error);
 
 /*
  * Chooses the path of a file: on --volume, or else on the volume of `beside`, or else on the only

@@ -82,11 +82,7 @@ static int restore_point(struct ctl *ctl, const struct backup_point *point, bool
 	const bool json = ctl->json;
 	int exit;
 
-	/* The last value of an option counts. */
-	call.given_n -= call.given_n == CLI_GIVEN_MAX;
-	call.given[call.given_n++] = (struct cli_given){
-		cli_option(call.cli, call.command, "from", strlen("from")), point->path
-	};
+	cli_give(&call, "from", point->path);
 	ctl->json = true;
 	ctl->silent = false;
 	ctl_keep_json(ret_answer);

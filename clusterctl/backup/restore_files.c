@@ -274,6 +274,10 @@ bool restore_make_files(struct restore *restore, struct ctl_error *ret_error)
 		remove_landed(restore);
 		return false;
 	}
+	if (!restore_point_is_still_there(restore, ret_error)) {
+		remove_landed(restore);
+		return false;
+	}
 	job_no_return();
 	found_point_release(&restore->found);
 	/* --timeout is for the cluster, not for the copying. */
@@ -367,8 +371,8 @@ json_t *restore_answer(const struct restore *restore)
 							restore->files[i].copy.what, "path",
 							restore->files[i].path, "format",
 							restore->files[i].copy.format));
-	return json_pack("{s:s,s:s,s:I,s:o,s:s*}", "vm", restore->import.name, "point",
+	return json_pack("{s:s,s:s,s:I,s:o,s:s*,s:O*}", "vm", restore->import.name, "point",
 			 restore->found.point->name, "at_ms",
 			 (json_int_t)restore->found.point->at_ms, "files", files, "xml",
-			 restore->import.xml);
+			 restore->import.xml, "damaged", restore->damaged);
 }

@@ -81,7 +81,8 @@ static bool write_image(struct restore *restore, const char *directory, struct c
 	if (fd < 0)
 		return refuse_file(file->path, errno, ret_error);
 	file->copy.file = mem_strdup(strrchr(part, '/') + 1);
-	ok = import_convert_image(&restore->import, &file->copy, directory, ret_error);
+	ok = import_convert_image(&restore->import, &file->copy, directory, ret_error) &&
+	     restore_point_is_still_there(restore, ret_error);
 	if (ok)
 		r = fsync(fd) < 0 ? -errno : move_to_new_name(part, file->path, directory);
 	close(fd);

@@ -395,6 +395,9 @@ static int add_restored(struct restore *restore, const char *trial, json_t *more
 		ctl_say("%s was restored from %s and is powered off. %s", import->name,
 			restore->found.point->name, restore_old_guest);
 		say_addresses(restore);
+		if (json_array_size(restore->damaged))
+			ctl_say("Warning: the ranges named above may hold wrong data: check the "
+				"guest's file systems before you rely on them.");
 	} else if (!is_plan) {
 		restore_give_up(restore, exit);
 		if (tpm && exit == EXIT_FAILED)

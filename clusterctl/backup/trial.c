@@ -82,14 +82,16 @@ static int copy_linked(const char *from, const char *to, struct buf *why)
 
 static int copy_files(const struct trial *trial, struct buf *why)
 {
-	int r = trial->nvram ? trial_files_copy(trial->nvram, TRIAL_NVRAM, why) : 0;
+	int r = backup_point_file(trial->point, BACKUP_NVRAM)
+			? trial_files_take(trial->point, BACKUP_NVRAM, TRIAL_NVRAM, why)
+			: 0;
 
 	if (!r && trial->kernel)
 		r = copy_linked(trial->kernel, TRIAL_KERNEL, why);
 	if (!r && trial->initrd)
 		r = copy_linked(trial->initrd, TRIAL_INITRD, why);
-	if (!r && trial->tpm)
-		r = trial_files_copy_tpm(trial->tpm, why);
+	if (!r && trial->has_tpm && backup_point_file(trial->point, BACKUP_TPM))
+		r = trial_files_copy_tpm(trial->point, why);
 	return r;
 }
 
@@ -97,15 +99,15 @@ static int prepare(const struct trial *trial, struct trial_files *files, uid_t u
 		   struct buf *ret_xml, struct buf *why)
 {
 	_cleanup_(freep) struct sandbox_disk *disks =
-		mem_new_array(struct sandbox_disk, trial->disks_n);
-	const struct sandbox_files given = { disks, trial->disks_n, TRIAL_NVRAM, TRIAL_KERNEL,
-					     TRIAL_INITRD };
+		mem_new_array(struct sandbox_disk, trial->point->n_disks);
+	const struct sandbox_files given = { disks, trial->point->n_disks, TRIAL_NVRAM,
+					     TRIAL_KERNEL, TRIAL_INITRD };
 	int r = trial_files_check_room(why) ?: copy_files(trial, why);
 
-	for (size_t i = 0; !r && i < trial->disks_n; i++) {
+	for (size_t i = 0; !r && i < trial->point->n_disks; i++) {
 		alarm(STEP_S);
-		disks[i].target = trial->disks[i].target;
-		r = trial_files_serve(files, trial->disks[i].image, user, &disks[i].socket, why);
+		disks[i].target = trial->point->disks[i].target;
+		r = trial_files_serve(files, trial->point, i, user, &disks[i].socket, why);
 	}
 	return r ?: sandbox_write(trial->definition, strlen(trial->definition), &given, ret_xml,
 				  why);

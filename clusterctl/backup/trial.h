@@ -10,20 +10,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "backup/point.h"
 #include "base/buf.h"
-
-struct trial_disk {
-	const char *target;
-	const char *image; /* as qemu-nbd takes a qcow2 */
-};
 
 struct trial {
 	const char *libvirt_uri;
 	const char *definition; /* of the backup */
-	const struct trial_disk *disks;
-	size_t disks_n;
-	const char *nvram, *tpm, *kernel, *initrd; /* files to be copied; NULL: none */
-	uint64_t timeout_ms;                       /* for the guest agent, from the start on */
+	const struct backup_point *point;
+	bool has_tpm;
+	const char *kernel, *initrd; /* files to be copied; NULL: none */
+	uint64_t timeout_ms;         /* for the guest agent, from the start on */
 };
 
 enum trial_end {

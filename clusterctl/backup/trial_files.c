@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "backup/file.h"
+#include "backup/keys.h"
 #include "base/mem.h"
+#include "clusterctl/backup/disk_server.h"
 #include "domain/sandbox.h"
-#include "process/clock.h"
-#include "process/run.h"
 
 /* QEMU chooses this place for the overlays of --snapshot. */
 #define OVERLAYS "/var/tmp"
@@ -26,18 +26,11 @@
 enum {
 	COPY_MAX_MIB = 256,
 	RESERVE_MIB = 1024,
-	SERVE_MS = 120000,
-	ERRORS_MAX = 1024,
-};
-
-struct server {
-	struct running *process;
-	char *socket;
 };
 
 struct trial_files {
 	int lock;
-	struct server *servers;
+	struct disk_server *servers;
 	size_t servers_n;
 };
 
@@ -101,14 +94,19 @@ int trial_files_open(struct trial_files **ret, struct buf *why)
 
 void trial_files_close(struct trial_files *files)
 {
-	for (size_t i = 0; i < files->servers_n; i++) {
-		run_drop(files->servers[i].process);
-		free(files->servers[i].socket);
-	}
+	for (size_t i = 0; i < files->servers_n; i++)
+		disk_server_stop(&files->servers[i]);
 	remove_copies();
 	close(files->lock);
 	free(files->servers);
 	free(files);
+}
+
+static int write_copy(const char *to, const struct buf *content, struct buf *why)
+{
+	int r = backup_file_write(to, buf_str(content), content->len);
+
+	return r < 0 ? backup_fail(why, r, "cannot create %s: %s", to, strerror(-r)) : 0;
 }
 
 int trial_files_copy(const char *from, const char *to, struct buf *why)
@@ -120,59 +118,37 @@ int trial_files_copy(const char *from, const char *to, struct buf *why)
 		return backup_fail(why, r, "%s is larger than %d MiB", from, COPY_MAX_MIB);
 	if (r < 0)
 		return backup_fail(why, r, "%s cannot be read: %s", from, strerror(-r));
-	r = backup_file_write(to, buf_str(&content), content.len);
-	return r < 0 ? backup_fail(why, r, "cannot create %s: %s", to, strerror(-r)) : 0;
+	return write_copy(to, &content, why);
 }
 
-int trial_files_copy_tpm(const char *from, struct buf *why)
+int trial_files_take(const struct backup_point *point, const char *name, const char *to,
+		     struct buf *why)
+{
+	_cleanup_(buf_free) struct buf content = { 0 };
+
+	return backup_point_get(point, name, (size_t)COPY_MAX_MIB << 20, &content, why)
+		       ?: write_copy(to, &content, why);
+}
+
+int trial_files_copy_tpm(const struct backup_point *point, struct buf *why)
 {
 	int r = make_passage(TPM_ROOT, why) ?: make_passage(TPM_HOME, why)
 					     ?: make_passage(TPM_STATE, why);
 
-	return r ?: trial_files_copy(from, TPM_STATE "/tpm2-00.permall", why);
+	return r ?: trial_files_take(point, BACKUP_TPM, TPM_STATE "/tpm2-00.permall", why);
 }
 
-static int explain_server(struct server *server, struct buf *why)
+int trial_files_serve(struct trial_files *files, const struct backup_point *point, size_t index,
+		      uid_t user, const char **ret_socket, struct buf *why)
 {
-	struct run_result result = { 0 };
-
-	run_finish(steal_ptr(server->process), NULL, 0, 1, &result);
-	buf_printf(why, "qemu-nbd failed to export the disk: %.*s",
-		   (int)strcspn(buf_str(&result.errors), "\n"), buf_str(&result.errors));
-	if (!result.errors.len)
-		buf_append_str(why, "it did not respond in time");
-	run_result_free(&result);
-	return -EIO;
-}
-
-int trial_files_serve(struct trial_files *files, const char *image, uid_t user,
-		      const char **ret_socket, struct buf *why)
-{
-	_cleanup_(freep) char *pid_file = mem_printf(TRIAL_DIRECTORY "/%zu.pid", files->servers_n);
-	_cleanup_(argv_free) struct argv words = { 0 };
-	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX, .is_private = true,
-				 .death_signal = SIGKILL };
-	const uint64_t end_ms = clock_ms() + SERVE_MS;
-	struct server *server;
+	struct disk_server *server;
 	int r;
 
 	files->servers = mem_resize(files->servers, files->servers_n + 1, sizeof(*server));
-	server = &files->servers[files->servers_n];
-	*server = (struct server){ 0 };
-	server->socket = mem_printf(TRIAL_DIRECTORY "/%zu.sock", files->servers_n++);
-	argv_add_all(&words, "qemu-nbd", "--snapshot", "--persistent", "--format=qcow2", "--socket",
-		     server->socket, "--pid-file", pid_file, "--", image, NULL);
-	r = run_start(&run, &server->process);
-	if (r < 0) {
-		errno = -r;
-		return cannot("started", "qemu-nbd", why);
-	}
-	/* qemu-nbd writes that file when it has opened the image and listens. */
-	while (access(pid_file, F_OK) < 0) {
-		if (clock_ms() > end_ms)
-			return explain_server(server, why);
-		clock_sleep(20);
-	}
+	server = &files->servers[files->servers_n++];
+	r = disk_server_start(server, point, index, TRIAL_DIRECTORY, true, why);
+	if (r < 0)
+		return r;
 	if (chown(server->socket, user, (gid_t)-1) < 0)
 		return cannot("assigned to the QEMU user", server->socket, why);
 	*ret_socket = server->socket;

@@ -11,6 +11,7 @@
 
 #include <sys/types.h>
 
+#include "backup/point.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 
@@ -28,12 +29,14 @@ DEFINE_CLEANUP(struct trial_files *, trial_files_close);
 
 /* from: no symbolic link; to: one of the paths above. */
 int trial_files_copy(const char *from, const char *to, struct buf *why);
+int trial_files_take(const struct backup_point *point, const char *name, const char *to,
+		     struct buf *why);
 /* Puts the state where libvirt looks for that of the sandbox. */
-int trial_files_copy_tpm(const char *from, struct buf *why);
+int trial_files_copy_tpm(const struct backup_point *point, struct buf *why);
 
 /* image: as qemu-nbd takes a qcow2. Only the user can connect to *ret_socket, which is borrowed. */
-int trial_files_serve(struct trial_files *files, const char *image, uid_t user,
-		      const char **ret_socket, struct buf *why);
+int trial_files_serve(struct trial_files *files, const struct backup_point *point, size_t index,
+		      uid_t user, const char **ret_socket, struct buf *why);
 
 /* -ENOSPC if the overlays would endanger the file system that they are on. */
 int trial_files_check_room(struct buf *why);

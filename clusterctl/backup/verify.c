@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "api/json_field.h"
+#include "backup/keys.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -157,34 +158,16 @@ static int check_kernel(struct ctl *ctl, const struct backup_point *point,
 
 /* ---------------------------------------------------------------- booting */
 
-static char *path_of(const struct backup_point *point, const char *name)
-{
-	return backup_point_file(point, name) ? mem_printf("%s/%s", point->path, name) : NULL;
-}
-
 static int run_trial(struct ctl *ctl, const struct backup_point *point, const char *xml,
 		     const struct sandbox_needs *needs, struct trial_result *ret, struct buf *why)
 {
-	_cleanup_(freep) char *nvram = path_of(point, BACKUP_NVRAM);
-	_cleanup_(freep) char *tpm = needs->has_tpm ? path_of(point, BACKUP_TPM) : NULL;
-	_cleanup_(freep) struct trial_disk *disks =
-		mem_new_array(struct trial_disk, point->n_disks);
-	_cleanup_(argv_free) struct argv images = { 0 };
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	char conf_why[CONF_WHY_SIZE];
 
 	conf_of_node(&conf, conf_why);
-	for (size_t i = 0; i < point->n_disks; i++) {
-		_cleanup_(freep) char *image = backup_point_image_path(point,
-								       point->disks[i].target);
-
-		argv_add(&images, image);
-		disks[i] = (struct trial_disk){ point->disks[i].target, images.items[i] };
-	}
 	return trial_run(&(struct trial){ .libvirt_uri = conf.libvirt_uri, .definition = xml,
-					  .disks = disks, .disks_n = point->n_disks, .nvram = nvram,
-					  .tpm = tpm, .kernel = needs->kernel,
-					  .initrd = needs->initrd,
+					  .point = point, .has_tpm = needs->has_tpm,
+					  .kernel = needs->kernel, .initrd = needs->initrd,
 					  .timeout_ms = ctl->timeout_ms ?: AGENT_MS },
 			 ret, why);
 }
@@ -200,10 +183,22 @@ static bool had_agent(const struct backup_point *point, const struct backup_cata
 	return point->frozen || (before && before->frozen);
 }
 
+/* The store of an encrypted point must not show the guest's screen, so this node keeps that. */
+static char *screen_path(const struct backup_point *point, const char *name)
+{
+	_cleanup_(conf_free) struct conf conf = { 0 };
+	char why[CONF_WHY_SIZE];
+
+	if (!backup_point_is_encrypted(point))
+		return mem_printf("%s/%s", point->path, name);
+	conf_of_node(&conf, why);
+	return mem_printf("%s/%s-%s", conf.state_dir, point->uuid, name);
+}
+
 static void keep_screen(const struct backup_point *point, const struct trial_result *result,
 			struct verdict *verdict)
 {
-	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, result->screen_name);
+	_cleanup_(freep) char *path = screen_path(point, result->screen_name);
 	const struct buf *screen = &result->screen;
 	int r = screen->len ? backup_file_write(path, screen->data, screen->len) : -ENODATA;
 
@@ -211,7 +206,8 @@ static void keep_screen(const struct backup_point *point, const struct trial_res
 		buf_printf(&verdict->text, "; the screenshot could not be saved: %s", strerror(-r));
 		return;
 	}
-	buf_printf(&verdict->text, "; a screenshot is in %s", path);
+	buf_printf(&verdict->text, "; a screenshot is in %s%s", path,
+		   backup_point_is_encrypted(point) ? " on the node that ran the test" : "");
 	verdict->screenshot = steal_ptr(path);
 }
 
@@ -242,15 +238,12 @@ static void judge(const struct backup_point *point, bool has_agent,
 static int boot(struct ctl *ctl, const struct backup_point *point, bool has_agent,
 		struct verdict *verdict, struct buf *why)
 {
-	_cleanup_(freep) char *path = path_of(point, BACKUP_DEFINITION);
 	_cleanup_(sandbox_needs_free) struct sandbox_needs needs = { 0 };
 	_cleanup_(trial_result_free) struct trial_result result = { 0 };
 	_cleanup_(buf_free) struct buf xml = { 0 };
-	int r = backup_file_read(path, DOMAIN_XML_MAX, &xml);
+	int r = backup_point_get(point, BACKUP_DEFINITION, DOMAIN_XML_MAX, &xml, why);
 
-	if (r < 0)
-		return backup_fail_at(why, r, path);
-	r = sandbox_read_needs(buf_str(&xml), xml.len, &needs, why);
+	r = r ?: sandbox_read_needs(buf_str(&xml), xml.len, &needs, why);
 	r = r ?: check_kernel(ctl, point, &needs, why);
 	r = r ?: check_memory(ctl, needs.memory_mib, why);
 	r = r ?: run_trial(ctl, point, buf_str(&xml), &needs, &result, why);

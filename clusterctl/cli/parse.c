@@ -815,3 +815,11 @@ int cli_parse(const struct cli *cli, int argc, char *const *argv, FILE *err, str
 	r = check_given(&p);
 	return r < 0 ? r : check_words(&p);
 }
+
+void cli_give(struct cli_call *call, const char *name, const char *value)
+{
+	call->given_n -= call->given_n == CLI_GIVEN_MAX;
+	call->given[call->given_n++] = (struct cli_given){
+		cli_option(call->cli, call->command, name, strlen(name)), value
+	};
+}

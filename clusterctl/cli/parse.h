@@ -226,4 +226,7 @@ void cli_write_help(const struct cli_call *call, FILE *out);
 /* The advice that a message ends with. */
 extern const char secret_advice[];
 
+/* Adds an option of its command to a copy of a call. The last value of an option counts. */
+void cli_give(struct cli_call *call, const char *name, const char *value);
+
 #endif

@@ -9,11 +9,11 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/backup/passphrase.h"
 #include "clusterctl/client/secret_input.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/recovery/find.h"
 #include "clusterctl/recovery/keys.h"
-#include "clusterctl/recovery/passphrase.h"
 #include "clusterctl/recovery/save.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -80,17 +80,10 @@ int cmd_cluster_backup_now(struct ctl *ctl, const struct cli_call *call)
 
 static bool make_seal(const struct cli_call *call, char **ret, struct ctl_error *ret_error)
 {
-	_cleanup_(secret_wipe) struct buf secret_key = { 0 }, passphrase = { 0 };
-	_cleanup_(seal_wipe) struct seal seal = { 0 };
+	_cleanup_(secret_wipe) struct buf passphrase = { 0 };
 
-	if (!keys_read_secret(&secret_key, ret_error) ||
-	    !passphrase_get_new(call, &passphrase, ret_error))
-		return false;
-	if (seal_new(buf_str(&passphrase), SEAL_ROUNDS, &seal) == 0 &&
-	    seal_wrap(&seal, &secret_key, ret) == 0)
-		return true;
-	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot create the key");
-	return false;
+	return passphrase_get_new(call, &passphrase, ret_error) &&
+	       keys_make_seal(buf_str(&passphrase), ret, ret_error);
 }
 
 int cmd_cluster_backup_enable(struct ctl *ctl, const struct cli_call *call)

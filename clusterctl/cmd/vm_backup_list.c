@@ -3,11 +3,14 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "backup/join.h"
+#include "backup/pin.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/site/from_vault.h"
 #include "process/clock.h"
 
 /* Why the point cannot be restored, as far as its record and those of its parents tell; or "". */
@@ -15,6 +18,8 @@ static char *known_damage(const struct stored_vm *vm, const struct backup_point 
 {
 	if (point->flaw)
 		return mem_strdup(point->flaw);
+	if (point->has_block_sums && backup_is_going(point))
+		return mem_strdup("it is being removed");
 	for (size_t i = 0; i < point->n_files; i++)
 		if (point->files[i].is_damaged)
 			return mem_printf("%s is damaged", point->files[i].name);
@@ -67,6 +72,7 @@ static const char *shown_kind(const struct backup_point *point)
 static json_t *point_json(const struct stored_vm *vm, const struct backup_point *point)
 {
 	_cleanup_(freep) char *damage = known_damage(vm, point);
+	const struct backup_pin pin = backup_pin_read(point);
 	json_t *disks = json_array(), *row;
 
 	for (size_t i = 0; i < point->n_disks; i++)
@@ -81,6 +87,9 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 	json_object_set_new(row, "for_replica", json_boolean(point->for_replica));
 	json_object_set_new(row, "partial", json_boolean(backup_point_is_partial(point)));
 	json_object_set_new(row, "received", json_boolean(*point->from));
+	json_object_set_new(row, "encrypted", json_boolean(backup_point_is_encrypted(point)));
+	json_object_set_new(row, "pinned", json_boolean(pin.is_pinned));
+	set_clean_text(row, "note", pin.note);
 	set_clean_text(row, "vm", vm->name);
 	set_clean_text(row, "uuid", vm->uuid);
 	set_clean_text(row, "store", vm->store);
@@ -111,7 +120,9 @@ static void row_of_point(struct table *table, const json_t *row, void *context)
 	table_cell(table, field_text(row, "vm"));
 	table_cell(table, field_text(row, "point"));
 	table_cell(table, is_read && at_ms <= now_ms ? text_format_ms(age, now_ms - at_ms) : "");
-	table_cellf(table, "%s%s%s", field_text(row, "kind"),
+	table_cellf(table, "%s%s%s%s%s", field_text(row, "kind"),
+		    field_true(row, "encrypted") ? ",encrypted" : "",
+		    field_true(row, "pinned") ? ",pinned" : "",
 		    field_true(row, "partial") ? ",partial" : "",
 		    field_true(row, "for_replica") ? ",replica" : "");
 	table_cell(table, is_read ? text_format_bytes(size,
@@ -121,7 +132,7 @@ static void row_of_point(struct table *table, const json_t *row, void *context)
 	cell_of_verification(table, json_object_get(row, "verified"));
 	table_cell(table, field_text(row, "store"));
 	table_cell_toned(table, *field_text(row, "damage") ? TABLE_BAD : TABLE_PLAIN,
-			 field_text(row, "damage"));
+			 field_text(row, *field_text(row, "damage") ? "damage" : "note"));
 }
 
 /* The table has no room for uuids, which only VMs of one name need. */
@@ -153,6 +164,8 @@ int cmd_vm_backup_list(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	int exit;
 
+	if (cli_has(call, "vault"))
+		return from_vault_list(ctl, call);
 	if (!find_vms(ctl, &query, &vms, &error) ||
 	    (!vms.n && stored_vms_take_trouble(&vms, &error)))
 		return ctl_fail(ctl, &error);

@@ -6,6 +6,7 @@
 #include "backup/chain.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/guest_mount.h"
+#include "clusterctl/backup/unlock.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/cmdtable/commands.h"
 
@@ -19,7 +20,6 @@ static int refuse(struct ctl *ctl, enum ctl_exit exit, const char *code, const c
 static int mount_point(struct ctl *ctl, const struct backup_point *point, const char *directory,
 		       struct buf *why)
 {
-	_cleanup_(argv_free) struct argv images = { 0 };
 	int r = backup_chain_check(point, why);
 
 	if (r < 0)
@@ -28,18 +28,11 @@ static int mount_point(struct ctl *ctl, const struct backup_point *point, const 
 		ctl_say("Warning: %s is damaged, or depends on a damaged restore point, so files "
 			"may be corrupt: clusterctl vm backup list shows the other restore points",
 			point->name);
-	for (size_t i = 0; i < point->n_disks; i++) {
-		_cleanup_(freep) char *image = backup_point_image_path(point,
-								       point->disks[i].target);
-
-		argv_add(&images, image);
-	}
 	if (ctl->live)
 		ctl_say("Inspecting the disks of %s with libguestfs …", point->name);
 	/* The process that keeps the mount would keep the connection, too. */
 	ctl_disconnect(ctl);
-	return guest_mount_begin(&(struct guest_mount){ (const char *const *)images.items,
-							images.count, directory,
+	return guest_mount_begin(&(struct guest_mount){ point, directory,
 							cli_value(ctl->call, "filesystem") },
 				 why);
 }
@@ -68,7 +61,7 @@ int cmd_vm_backup_mount(struct ctl *ctl, const struct cli_call *call)
 			      "installed on this node: run apt install guestmount");
 	if (guest_mount_check_directory(cli_word(call, call->words_n - 1), &directory, &why) < 0)
 		return refuse(ctl, EXIT_FAILED, "invalid", buf_str(&why));
-	if (!find_point(ctl, &query, &found, &error))
+	if (!find_point(ctl, &query, &found, &error) || !unlock_point(ctl, found.point, &error))
 		return ctl_fail(ctl, &error);
 	if (mount_point(ctl, found.point, directory, &why) < 0)
 		return refuse(ctl, EXIT_FAILED, "failed", buf_str(&why));

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "backup/pin.h"
 #include "backup/remove.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/store_watch.h"
@@ -45,6 +46,26 @@ static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 		return false;
 	}
 	return !stored_vms_take_trouble(vms, ret_error) && stored_vms_are_one(vms, ret_error);
+}
+
+static bool none_is_pinned(const struct point_removal *removal, struct ctl_error *ret_error)
+{
+	const struct stored_vms *vms = &removal->vms;
+
+	for (const struct stored_vm *vm = vms->items; vm < vms->items + vms->n; vm++)
+		for (size_t i = 0; i < vm->catalogue.n; i++) {
+			const struct backup_point *point = vm->catalogue.points[i];
+
+			if ((removal->point && point != removal->point) ||
+			    !backup_pin_read(point).is_pinned)
+				continue;
+			*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
+						    "%s is pinned, so nothing was removed: run "
+						    "clusterctl vm backup unpin %s %s first",
+						    point->name, vm->name, point->name);
+			return false;
+		}
+	return true;
 }
 
 static bool is_built_on(const struct backup_point *point, const char *name)
@@ -172,7 +193,7 @@ int cmd_vm_backup_remove(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	int r = 0;
 
-	if (!choose_points(ctl, call, &removal, &error))
+	if (!choose_points(ctl, call, &removal, &error) || !none_is_pinned(&removal, &error))
 		return ctl_fail(ctl, &error);
 	steps = removal_steps(&removal);
 	snapshot_steps_say(steps);

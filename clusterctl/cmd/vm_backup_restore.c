@@ -6,6 +6,7 @@
 #include "backup/file.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/site/from_vault.h"
 #include "clusterctl/site/site.h"
 #include "clusterctl/vm/identity.h"
 #include "file/file.h"
@@ -29,6 +30,11 @@ static const char *options_conflict(const struct cli_call *call)
 		return "--all restores every missing VM: omit NAME, --as, --in-place and --to";
 	if (cli_has(call, "as") + in_place + to > 1)
 		return "--as, --in-place and --to cannot be used together: choose one";
+	if (cli_has(call, "damaged") && !cli_has(call, "as") && !to)
+		return "--damaged never replaces a VM: add --as NAME, or --disk TARGET --to FILE";
+	if (cli_has(call, "vault") && (!cli_word(call, 0) || cli_has(call, "damaged")))
+		return "--vault fetches an intact backup of one VM: specify its name or UUID. For "
+		       "--all or --damaged, mount the vault's directory and use --from";
 	if (cli_has(call, "trust") && (in_place || to))
 		return "--trust does not apply: --in-place and --to do not use the definition in "
 		       "the restore point";
@@ -74,16 +80,12 @@ static bool check_not_of_peer(const struct restore *restore, struct ctl *ctl,
 				    field_text(peer, "name"), restore->found.name);
 }
 
-int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
+static int restore_one(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(restore_close) struct restore restore = { 0 };
 	struct ctl_error error = { 0 };
 
-	if (options_conflict(call))
-		error = ctl_error_make(EXIT_USAGE, "invalid", "%s", options_conflict(call));
-	else if (cli_has(call, "all"))
-		return restore_all(ctl, call);
-	if (error.text || !restore_open(&restore, ctl, call, &error))
+	if (!restore_open(&restore, ctl, call, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "to"))
 		return restore_to_file(&restore);
@@ -93,4 +95,17 @@ int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	return !cli_has(call, "as") && restore_is_awaited(&restore) ? restore_waiting_vm(&restore)
 								    : restore_as_vm(&restore);
+}
+
+int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
+{
+	if (options_conflict(call)) {
+		struct ctl_error error =
+			ctl_error_make(EXIT_USAGE, "invalid", "%s", options_conflict(call));
+
+		return ctl_fail(ctl, &error);
+	}
+	if (cli_has(call, "vault"))
+		return from_vault_restore(ctl, call, restore_one);
+	return cli_has(call, "all") ? restore_all(ctl, call) : restore_one(ctl, call);
 }

@@ -6,6 +6,7 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_point.h"
+#include "clusterctl/backup/unlock.h"
 #include "clusterctl/backup/verify.h"
 #include "clusterctl/backup/verify_due.h"
 #include "clusterctl/cli/table.h"
@@ -48,6 +49,9 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 	const struct backup_point *point = subject->found.point;
 	_cleanup_(freep) char *text = NULL, *line = NULL;
 
+	if (!cli_has(ctl->call, "plan") && !cli_has(ctl->call, "sums") &&
+	    !unlock_point(ctl, point, ret_error))
+		return false;
 	job_begin(ctl, subject->found.name);
 	if (cli_has(ctl->call, "plan"))
 		*ret = json_pack("{s:s,s:s,s:n}", "result", "planned", "text",

@@ -408,7 +408,7 @@ static void clone_say_losses(const struct clone *clone)
 /* The cluster gives a clone the other settings itself. */
 static void clone_inherit_backups(struct clone *clone)
 {
-	static const char *const keys[] = { "backup_to", "backup_keep", "backup" };
+	static const char *const keys[] = { "backup_to", "backup_keep", "backup_skip", "backup" };
 	struct cli_call *call = &clone->call;
 
 	*call = *clone->import.call;

@@ -20,11 +20,6 @@
 		"force", NULL, "replace an existing file"                                          \
 	}
 
-#define READ_PASSPHRASE                                                                            \
-	{                                                                                          \
-		"secret-stdin", NULL, "read the passphrase from stdin, as a line passphrase=..."   \
-	}
-
 static const struct cli_command commands[] = {
 	{
 		.words = "create",

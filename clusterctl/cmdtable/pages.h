@@ -28,6 +28,11 @@ extern const struct cli_page page_peer, page_replica, page_access, page_maintain
 		"plan", NULL, "only show what would happen" \
 	}
 
+#define READ_PASSPHRASE                                                                            \
+	{                                                                                          \
+		"secret-stdin", NULL, "read the passphrase from stdin, as a line passphrase=..."   \
+	}
+
 #define NO_QUESTION                                                                                \
 	{                                                                                          \
 		"yes", NULL, "do not ask for confirmation"                                         \

@@ -21,6 +21,7 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_PEER, CLI_ONE }, { "ADDRESSES", CLI_ADDRESS, CLI_ONE } },
 		.options = {
 			{ "token", "TOKEN", "the token printed by the other site", .needed = true },
+			{ "new-token", NULL, "the peer with this name has replaced its keys" },
 			{ "store", "VOLUME",
 			  "backup store for the peer's restore points (default: the first one)",
 			  CLI_VOLUME },

@@ -33,6 +33,7 @@ static const struct cli_key set_keys[] = {
 	{ "backup", "WHEN|no", "backup schedule, like 02:00, 'sun 03:00' or 'every 4h'" },
 	{ "backup_to", "VOLUME", "backup store for the VM's backups", CLI_VOLUME },
 	{ "backup_keep", "COUNT,...", "how many backups to keep, like 7d,4w,6m" },
+	{ "backup_skip", "TARGET,...", "disks that backups leave out, like vdb" },
 	{ "priority", "high|medium|low",
 	  "which VMs start first, and which give way when capacity is short" },
 	{ "ha", "yes|no", "whether the VM restarts on another node if its node fails" },

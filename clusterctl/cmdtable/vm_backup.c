@@ -8,6 +8,8 @@
 			"point in a backup store", CLI_FILE \
 	}
 
+#define FROM_VAULT { "vault", "PEER", "ask this vault, which must allow restores", CLI_PEER }
+
 static const struct cli_command commands[] = {
 	{
 		.words = "vm backup now",
@@ -42,7 +44,7 @@ static const struct cli_command commands[] = {
 		.role = ROLE_READER,
 		.reads_as_root = true,
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL } },
-		.options = { FROM_DIRECTORY },
+		.options = { FROM_DIRECTORY, FROM_VAULT },
 		.run = cmd_vm_backup_list,
 		.brief = "list VM backups",
 		.help = "Lists the restore points of one VM or of all VMs, including removed VMs, "
@@ -70,7 +72,11 @@ static const struct cli_command commands[] = {
 			{ "trust", NULL,
 			  "do not check which files, sockets, programs and secrets the restored "
 			  "VM's definition uses on a node" },
+			{ "damaged", NULL, "with --as or --to: restore a damaged backup anyway, "
+			  "and name the damaged ranges" },
 			FROM_DIRECTORY,
+			FROM_VAULT,
+			READ_PASSPHRASE,
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
@@ -98,6 +104,7 @@ static const struct cli_command commands[] = {
 			  CLI_TIME },
 			{ "due", NULL, "verify each VM that has not been verified for a week" },
 			FROM_DIRECTORY,
+			READ_PASSPHRASE,
 			ONLY_PLAN,
 		},
 		.job = "verify",
@@ -118,6 +125,7 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "filesystem", "DEVICE", "mount only this file system, like /dev/sdb1" },
 			FROM_DIRECTORY,
+			READ_PASSPHRASE,
 		},
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_backup_mount,
@@ -153,6 +161,55 @@ static const struct cli_command commands[] = {
 			"later restore points that depend on it, so they stay intact.",
 		.example = "  clusterctl vm backup remove web1 2026-12-21\n"
 			   "  clusterctl vm backup remove web1 --all",
+	},
+	{
+		.words = "vm backup pin",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
+		.options = { { "note", "TEXT", "say why it is kept" }, FROM_DIRECTORY, ONLY_PLAN },
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_backup_pin,
+		.brief = "keep a backup regardless of the retention",
+		.help = "Keeps a restore point, by default the newest, until you unpin it. It does "
+			"not count towards backup_keep. The pin applies only to this backup store.",
+		.example = "  clusterctl vm backup pin web1 --note 'before the upgrade'",
+	},
+	{
+		.words = "vm backup unpin",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "POINT", CLI_TEXT, CLI_ONE } },
+		.options = { FROM_DIRECTORY, ONLY_PLAN },
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_backup_unpin,
+		.brief = "let a pinned backup expire again",
+		.help = "Removes the pin of a restore point. The VM's next backup may then remove "
+			"that restore point.",
+		.example = "  clusterctl vm backup unpin web1 2026-12-21",
+	},
+	{
+		.words = "vm backup note",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "POINT", CLI_TEXT, CLI_ONE },
+			  { "TEXT", CLI_TEXT, CLI_ONE } },
+		.options = { FROM_DIRECTORY, ONLY_PLAN },
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_backup_note,
+		.brief = "write a note on a backup",
+		.help = "Sets the note that vm backup list shows for a restore point. An empty "
+			"TEXT removes the note. Notes are never encrypted.",
+		.example = "  clusterctl vm backup note web1 2026-12-21 'last one with PHP 8'",
+	},
+	{
+		.words = "vm backup encrypt",
+		.options = {
+			{ "off", NULL, "stop encrypting new restore points" },
+			READ_PASSPHRASE,
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_vm_backup_encrypt,
+		.brief = "encrypt the backups of all VMs, or change the passphrase",
+		.help = "Asks twice for a passphrase, and encrypts all new restore points with it, "
+			"in the backup stores and in vaults. This cluster can restore them without "
+			"the passphrase; nothing else can. Earlier restore points are not changed.",
+		.example = "  clusterctl vm backup encrypt",
 	},
 };
 

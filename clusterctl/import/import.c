@@ -545,6 +545,8 @@ bool import_convert_image(const struct import *import, const struct import_copy 
 	int r;
 
 	argv_add_all(&tool.words, "qemu-img", "convert", "-p", "-O", copy->format, NULL);
+	if (copy->image.is_salvaged)
+		argv_add(&tool.words, "--salvage");
 	if (copy->is_device)
 		argv_add_all(&tool.words, "-n", "-t", "none", NULL);
 	image_add_words(&copy->image, &tool.words);

@@ -9,9 +9,9 @@
 #include "backup/file.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_vms.h"
+#include "clusterctl/backup/passphrase.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/client/secret_input.h"
-#include "clusterctl/recovery/passphrase.h"
 #include "clusterctl/report/show.h"
 #include "file/file.h"
 

@@ -58,6 +58,21 @@ bool keys_read_secret(struct buf *ret, struct ctl_error *ret_error)
 	return false;
 }
 
+/* The secret key is read last, because a rekey may have replaced it while a person typed. */
+bool keys_make_seal(const char *passphrase, char **ret, struct ctl_error *ret_error)
+{
+	_cleanup_(seal_wipe_buf) struct buf secret_key = { 0 };
+	_cleanup_(seal_wipe) struct seal seal = { 0 };
+	int r = seal_new(passphrase, SEAL_ROUNDS, &seal);
+
+	if (!keys_read_secret(&secret_key, ret_error))
+		return false;
+	if (r == 0 && seal_wrap(&seal, &secret_key, ret) == 0)
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "GnuTLS cannot create the key");
+	return false;
+}
+
 static void put_file(json_t *files, const char *name, const struct buf *body)
 {
 	_cleanup_(freep) char *digits = seal_to_hex(body->data, body->len);

@@ -16,6 +16,9 @@
 
 /* Reads this node's secret key. Wipe it with secret_wipe(). */
 bool keys_read_secret(struct buf *ret, struct ctl_error *ret_error);
+/* A new key from that passphrase, wrapped by the secret key, for the caller to free. */
+bool keys_make_seal(const char *passphrase, char **ret, struct ctl_error *ret_error);
+
 /* Reads the files that this node has now. One that is there and cannot be read is an error. */
 bool keys_gather(const struct buf *secret_key, json_t **ret, struct ctl_error *ret_error);
 /* Appends a file; false: there is none of that name. */

@@ -16,7 +16,7 @@ static int send_to_vault(const json_t *peer, const char *path, struct buf *why)
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	const char *addresses[PEER_ADDRESSES_MAX];
 	struct peer_place place = { addresses, 0, (uint16_t)field_number(peer, "port"),
-				    field_text(peer, "key") };
+				    field_text(peer, "key"), field_text(peer, "new_key") };
 	char ignored[CONF_WHY_SIZE];
 	int r;
 

@@ -98,6 +98,8 @@ void vm_backup_lines(struct table *table, const json_t *vm)
 	show_line(table, "backup", *schedule ? schedule : "no");
 	show_line(table, "backup_to", field_text(backup, "store"));
 	show_line(table, "backup_keep", field_text(backup, "keep"));
+	if (*field_text(backup, "skip"))
+		show_line(table, "backup_skip", field_text(backup, "skip"));
 	if (age)
 		show_linef(table, "last backup", "%s, %s%s%s", age, field_text(last, "point"),
 			   *field_text(backup, "spoilt") ? "; but " : "",

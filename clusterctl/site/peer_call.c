@@ -12,7 +12,7 @@
 
 enum { QUESTION_MS = 120000 };
 
-static bool load_identity(struct peer_identity *ret, struct ctl_error *ret_error)
+bool peer_call_identity(struct peer_identity *ret, struct ctl_error *ret_error)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -29,11 +29,10 @@ char *peer_call_own_key(struct ctl_error *ret_error)
 {
 	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
 
-	return load_identity(&identity, ret_error) ? mem_strdup(identity.key) : NULL;
+	return peer_call_identity(&identity, ret_error) ? mem_strdup(identity.key) : NULL;
 }
 
-/* The addresses begin with the one whose turn it is. */
-static struct peer_place place_of(const json_t *peer, unsigned turn,
+struct peer_place peer_call_place(const json_t *peer, unsigned turn,
 				  const char *addresses[PEER_ADDRESSES_MAX])
 {
 	const json_t *list = json_object_get(peer, "addresses");
@@ -43,7 +42,7 @@ static struct peer_place place_of(const json_t *peer, unsigned turn,
 	for (size_t i = 0; i < n; i++)
 		addresses[i] = json_string_value(json_array_get(list, (i + turn) % n)) ?: "";
 	return (struct peer_place){ addresses, n, (uint16_t)field_number(peer, "port"),
-				    field_text(peer, "key") };
+				    field_text(peer, "key"), field_text(peer, "new_key") };
 }
 
 static bool call_peer(struct ctl *ctl, const json_t *peer, const json_t *question, bool acts,
@@ -51,7 +50,7 @@ static bool call_peer(struct ctl *ctl, const json_t *peer, const json_t *questio
 {
 	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
 	const char *addresses[PEER_ADDRESSES_MAX], *name = field_text(peer, "name");
-	const struct peer_place place = place_of(peer, turn, addresses);
+	const struct peer_place place = peer_call_place(peer, turn, addresses);
 	/* The line has a deadline of its own for a peer that shows no life. */
 	uint64_t timeout_ms = ctl->end_ms ? (uint64_t)clock_until(ctl->end_ms) + 1
 			      : acts	  ? UINT64_MAX
@@ -60,7 +59,7 @@ static bool call_peer(struct ctl *ctl, const json_t *peer, const json_t *questio
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int r;
 
-	if (!load_identity(&identity, ret_error))
+	if (!peer_call_identity(&identity, ret_error))
 		return false;
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);

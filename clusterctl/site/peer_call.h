@@ -3,7 +3,13 @@
 #ifndef CLUSTERCTL_SITE_PEER_CALL_H
 #define CLUSTERCTL_SITE_PEER_CALL_H
 
+#include "backup/peer/connect.h"
 #include "clusterctl/client/session.h"
+
+bool peer_call_identity(struct peer_identity *ret, struct ctl_error *ret_error);
+/* peer: as the daemon lists it. The addresses begin with the one whose turn it is. */
+struct peer_place peer_call_place(const json_t *peer, unsigned turn,
+				  const char *addresses[PEER_ADDRESSES_MAX]);
 
 /* The hash of this cluster's public key, for the caller to free; NULL with an error. */
 char *peer_call_own_key(struct ctl_error *ret_error);

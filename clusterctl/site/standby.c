@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
 #include "clusterctl/backup/store_watch.h"
+#include "clusterctl/backup/unlock.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/site/copy_volume.h"
 #include "clusterctl/site/note.h"
@@ -278,6 +279,8 @@ bool standby_update(struct ctl *ctl, const char *volume, const struct backup_poi
 	const struct backup_point *base = shown;
 	int r;
 
+	if (!backup_keys_open(point) || (shown && !backup_keys_open(shown)))
+		unlock_by_cluster(ctl);
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
 	if (begun)
@@ -286,7 +289,7 @@ bool standby_update(struct ctl *ctl, const char *volume, const struct backup_poi
 			       : NULL;
 	r = take_step(volume, base, point, reserve, &why);
 	/* The damage may be in images that only the base needs. */
-	if (r == -EBADMSG && base)
+	if ((r == -EBADMSG || r == -ENOKEY) && base)
 		r = take_step(volume, NULL, point, reserve, &why);
 	if (r == -EBADMSG)
 		buf_append_str(&why, "; choose an earlier restore point with --point");

@@ -57,6 +57,7 @@ void image_free(struct image *image)
 	free(image->format);
 	free(image->spelled);
 	free(image->backing);
+	free(image->object);
 	free(image->backing_format);
 	for (size_t i = 0; i < image->parts_n; i++)
 		free(image->parts[i]);
@@ -372,6 +373,8 @@ static char *image_json_spec(const char *path, const char *format, const struct 
 
 void image_add_words(const struct image *image, struct argv *words)
 {
+	if (image->object)
+		argv_add_all(words, "--object", image->object, NULL);
 	if (image->is_unlocked)
 		argv_add(words, "-U");
 	if (!image->spelled)
@@ -522,8 +525,9 @@ int image_measure(const struct image *image, uint64_t *ret_data, uint64_t *ret_f
 	argv_add_all(&tool.words, "qemu-img", "measure", "--output=json", "-O", "qcow2", NULL);
 	image_add_words(image, &tool.words);
 	r = image_run_tool(&tool, why);
+	*ret_data = *ret_full = image->size;
 	if (r < 0)
-		return r;
+		return image->is_salvaged && r != -EINTR ? 0 : r;
 	told = json_loadb((const char *)tool.out.data, tool.out.len, 0, NULL);
 	*ret_data = (uint64_t)field_number(told, "required");
 	*ret_full = (uint64_t)field_number(told, "fully-allocated");

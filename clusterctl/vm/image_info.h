@@ -31,6 +31,8 @@ struct image {
 	struct argv below;   /* all other files that its backing file consists of */
 	bool is_in_archive;  /* path is that archive */
 	bool is_unlocked;    /* it is read without QEMU's locks */
+	bool is_salvaged;    /* parts that cannot be read become zeros */
+	char *object;        /* the --object that defines its key; NULL: it needs none */
 };
 void image_free(struct image *image);
 

@@ -14,6 +14,7 @@ static const struct {
 	{ "backup", "backup", "schedule" },
 	{ "backup_to", "backup", "store" },
 	{ "backup_keep", "backup", "keep" },
+	{ "backup_skip", "backup", "skip" },
 	{ "managed", NULL, "unmanaged" },
 	{ "owners", NULL, "possible_owners" },
 	{ "prefer", NULL, "preferred_owners" },

@@ -102,6 +102,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_VOTERS_SET] = apply_voters_set,
 	[WIRE__COMMAND__BODY_WENT_ALONE] = apply_went_alone,
 	[WIRE__COMMAND__BODY_WITNESS_SET] = apply_witness_set,
+	[WIRE__COMMAND__BODY_BACKUP_ENCRYPT] = apply_backup_encrypt,
 	[WIRE__COMMAND__BODY_NODE_STRANDED] = apply_node_stranded,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SET] = apply_self_fence_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SILENT] = apply_self_fence_silent,

@@ -449,3 +449,13 @@ bool text_begins_with_any(const char *text, const char *const *prefixes)
 		prefixes++;
 	return *prefixes;
 }
+
+bool text_list_has(const char *list, const char *word)
+{
+	for (size_t len; *list; list += len + (list[len] == ',')) {
+		len = strcspn(list, ",");
+		if (len == strlen(word) && strncmp(list, word, len) == 0)
+			return true;
+	}
+	return false;
+}

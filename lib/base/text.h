@@ -78,4 +78,7 @@ char *text_format_bytes(char out[TEXT_QUANTITY_SIZE], uint64_t bytes);
 /* prefixes ends with NULL. */
 bool text_begins_with_any(const char *text, const char *const *prefixes);
 
+/* Whether a list with commas, such as "vda,vdb", has that word. */
+bool text_list_has(const char *list, const char *word);
+
 #endif

@@ -4,7 +4,8 @@
 noinst_LIBRARIES += %D%/libfile.a
 %C%_libfile_a_SOURCES = \
 	%D%/file.c \
-	%D%/file.h
+	%D%/file.h \
+	%D%/secret_key.h
 
 EXTRA_DIST += %D%/README.md
 

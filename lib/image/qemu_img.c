@@ -34,6 +34,8 @@ void qemu_img_info_chain(struct argv *words, enum qemu_img_from from, const char
 void qemu_img_create(struct argv *words, enum qemu_img_from from, const struct qemu_img_new *image)
 {
 	argv_add_all(words, program(from), "create", "-q", "-f", image->format, NULL);
+	if (image->object)
+		argv_add_all(words, "--object", image->object, NULL);
 	if (image->options)
 		argv_add_all(words, "-o", image->options, NULL);
 	if (image->cluster_bytes) {

@@ -27,6 +27,7 @@ struct qemu_img_new {
 	const char *options;
 	uint32_t cluster_bytes;
 	const char *unopened_backing; /* a qcow2 image, which need not exist yet */
+	const char *object;	      /* defines a secret that the options name */
 };
 void qemu_img_create(struct argv *words, enum qemu_img_from from, const struct qemu_img_new *image);
 /* A qcow2 image that is built on another image, and has its size. */

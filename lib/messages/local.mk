@@ -55,6 +55,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/witness.h \
 	%D%/survive.def \
 	%D%/survive.h \
+	%D%/keys.def \
+	%D%/keys.h \
 	%D%/tuning.def \
 	%D%/tuning.h \
 	%D%/vm.def \

@@ -15,6 +15,7 @@
 #include "messages/history.h"
 #include "messages/job.h"
 #include "messages/judge.h"
+#include "messages/keys.h"
 #include "messages/load.h"
 #include "messages/maintain.h"
 #include "messages/marks.h"

@@ -178,9 +178,10 @@ static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_e
 		site_refuse(ret_error, "invalid", "a vault does not send restore points: omit --%s",
 			    cli_has(call, "store") ? "store" : "room");
 	else
-		return json_pack("{s:s,s:O,s:i,s:s,s:b,s:s*}", "name", cli_word(call, 0),
+		return json_pack("{s:s,s:O,s:i,s:s,s:b,s:s*,s:o*}", "name", cli_word(call, 0),
 				 "addresses", addresses, "port", (int)token.port, "key", token.key,
-				 "vault", token.is_vault, "store", cli_value(call, "store"));
+				 "vault", token.is_vault, "store", cli_value(call, "store"),
+				 "new_token", cli_has(call, "new-token") ? json_true() : NULL);
 	return NULL;
 }
 

@@ -197,6 +197,7 @@ static const char *const bodies[] = {
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse", "soak_step",
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 	"maintain_ask", "maintain_step", "job_state", "job_cancel", "balance_pause",
+	"backup_encrypt",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -274,6 +275,9 @@ static int make_command(struct command_builder *builder)
 	if (builder->command->body_case == WIRE__COMMAND__BODY_PEER_SET &&
 	    builder->command->peer_set->room_bytes &&
 	    command_need_feature(builder, FEATURE_PEER_ROOM))
+		return -EINVAL;
+	if (builder->command->body_case == WIRE__COMMAND__BODY_PEER_SET &&
+	    builder->command->peer_set->new_token && command_need_feature(builder, FEATURE_REKEY))
 		return -EINVAL;
 	if (builder->command->body_case >= WIRE__COMMAND__BODY_KEY_SET &&
 	    builder->command->body_case <= WIRE__COMMAND__BODY_NOTICE &&

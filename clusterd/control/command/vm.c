@@ -47,6 +47,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 	if (strcmp(key, "backup") == 0 || strcmp(key, "backup_to") == 0 ||
 	    strcmp(key, "backup_keep") == 0)
 		return command_need_feature(builder, FEATURE_BACKUPS);
+	if (strcmp(key, "backup_skip") == 0)
+		return command_need_feature(builder, FEATURE_STORE_2);
 	if (strcmp(key, "postcopy_if_needed") == 0)
 		return command_need_feature(builder, FEATURE_COPY_METHODS);
 	if (strcmp(key, "protect_network") == 0)

@@ -75,6 +75,7 @@ static const struct view_field backup_fields[] = {
 	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
 	  view_backup_store },
 	{ "keep", TEXT, "how many restore points are kept (`backup_keep`)", view_backup_keep },
+	{ "skip", TEXT, "the disks that are left out (`backup_skip`)" },
 	{ "last", OBJECT, "the last successful backup; `null`: none",
 	  .of = &view_point_table },
 	{ "spoilt", TEXT, "why that backup turned out to be unusable; `\"\"`: no known problem" },
@@ -87,6 +88,14 @@ static const struct view_field backup_fields[] = {
 };
 const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backup__descriptor,
 					      backup_fields };
+
+static const struct view_field keys_fields[] = {
+	{ "encrypts", BOOLEAN, "new restore points are encrypted with the last of the keys" },
+	{ "keys", TEXTS, "the keys, oldest first, each encrypted with the nodes' secret key" },
+	{ 0 },
+};
+const struct view_table view_backup_keys = { "Encryption of backups",
+					     &wire__backup_keys__descriptor, keys_fields };
 
 static bool has_too_many_snapshots(const struct state *state, const Wire__Vm *vm)
 {

@@ -14,6 +14,7 @@ void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json
 void view_backup_list_overdue(const struct view_source *source, const Wire__Vm *vm, json_t *list);
 
 /* view/cluster_backup.c: the part of the status about the cluster's own backup. */
+extern const struct view_table view_backup_keys;
 extern const struct view_table view_cluster_backup_table;
 json_t *view_cluster_backup(const struct view *view);
 

@@ -179,6 +179,8 @@ static const struct view_field cluster_fields[] = {
 	  "set after a new cluster was forced, until every old node has joined or been removed; "
 	  "else `null`",
 	  status_forced, &forced_table },
+	{ "backup_keys", OBJECT, "the encryption of VM backups; `null`: it was never enabled",
+	  .of = &view_backup_keys },
 	{ "migration_network", TEXT, "the setting `migration.network`", status_migration_network },
 	{ 0 },
 };

@@ -16,10 +16,13 @@ void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why);
 /* In a stopped cluster, jobs that only await their merge end, also those of VMs that are off. */
 void apply_backups_halted(struct apply *apply);
 
-/* apply_policy.c: the settings backup, backup_to and backup_keep. */
+/* apply_policy.c: the settings backup, backup_to, backup_keep and backup_skip. */
 bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value);
 bool apply_vm_set_backup_to(struct apply *apply, Wire__Vm *vm, const char *value);
 bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *value);
+bool apply_vm_set_backup_skip(struct apply *apply, Wire__Vm *vm, const char *value);
+/* Before the VM gets that definition: another disk under a skipped target must be backed up. */
+void apply_backup_follow_disks(Wire__Vm *vm, const Wire__Essence *next);
 /* The VM's record of backups, made if it has none. */
 Wire__VmBackup *apply_backup_record(Wire__Vm *vm);
 /* Can the volume be a store? Nothing is against one that is not to be. */

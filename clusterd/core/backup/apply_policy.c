@@ -6,14 +6,20 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "base/retention.h"
+#include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/site/apply_site.h"
+#include "clusterd/core/site/site.h"
+#include "clusterd/core/state/apply_edit.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
 #include "messages/backup.h"
+#include "messages/keys.h"
 #include "wire/message.h"
 
 #define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
@@ -108,6 +114,82 @@ bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *val
 		return REFUSED(INVALID, MSG_BACKUP_KEEP_INVALID, RETENTION_POINTS_MAX, value);
 	record_text(&apply_backup_record(vm)->keep, value);
 	return true;
+}
+
+static bool skip_is_valid(struct apply *apply, const Wire__Vm *vm, const char *value)
+{
+	_cleanup_(freep) char *copy = mem_strdup(value);
+
+	for (char *rest = copy, *target; (target = strsep(&rest, ","));) {
+		const Wire__Disk *disk = snapshots_disk(vm->essence, target);
+
+		if (!disk || !domain_disk_is_written(disk))
+			return REFUSED(INVALID, MSG_KEYS_SKIP_NO_DISK, vm->name, target);
+	}
+	if (site_cluster_replica(apply->state, vm))
+		return REFUSED(INVALID, MSG_KEYS_SKIP_REPLICA, vm->name);
+	for (size_t i = 0; i < vm->essence->n_disks; i++)
+		if (domain_disk_is_written(vm->essence->disks[i]) &&
+		    !text_list_has(value, vm->essence->disks[i]->target))
+			return true;
+	return REFUSED(INVALID, MSG_KEYS_SKIP_ALL, vm->name);
+}
+
+bool apply_vm_set_backup_skip(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	if (*value && !skip_is_valid(apply, vm, value))
+		return false;
+	/* The point names the disks that its snapshot has left out. */
+	if (backup_reads(vm) && strcmp(vm->backup->skip, value) != 0)
+		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
+	record_text(&apply_backup_record(vm)->skip, value);
+	return true;
+}
+
+void apply_backup_follow_disks(Wire__Vm *vm, const Wire__Essence *next)
+{
+	_cleanup_(buf_free) struct buf skip = { 0 };
+
+	if (!vm->backup || !*vm->backup->skip)
+		return;
+	for (const char *at = vm->backup->skip; *at; at += *at == ',') {
+		_cleanup_(freep) char *target = mem_strndup(at, strcspn(at, ","));
+		const Wire__Disk *now = snapshots_disk(vm->essence, target);
+		const Wire__Disk *then = snapshots_disk(next, target);
+
+		if (now && then && strcmp(now->source, then->source) == 0)
+			buf_printf(&skip, "%s%s", skip.len ? "," : "", target);
+		at += strlen(target);
+	}
+	record_text(&vm->backup->skip, buf_str(&skip));
+}
+
+/* ------------------------------------------------------------------ encryption */
+
+void apply_backup_encrypt(struct apply *apply)
+{
+	char *key = apply->command->backup_encrypt->key, *list[BACKUP_KEYS_MAX];
+	Wire__Cluster *cluster = apply_edit_cluster(apply);
+	const Wire__BackupKeys *before = state_cluster(apply->state)->backup_keys;
+	Wire__BackupKeys keys = WIRE__BACKUP_KEYS__INIT;
+	size_t n = before ? before->n_keys : 0;
+
+	if (key[strspn(key, "0123456789abcdef")]) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_KEYS_BACKUP_KEY_INVALID);
+		return;
+	}
+	keys.keys = list;
+	keys.encrypts = *key != '\0';
+	for (size_t i = n < BACKUP_KEYS_MAX ? 0 : n - BACKUP_KEYS_MAX + !!*key; i < n; i++)
+		if (strcmp(before->keys[i], key) != 0)
+			list[keys.n_keys++] = before->keys[i];
+	if (*key)
+		list[keys.n_keys++] = key;
+	record_message((ProtobufCMessage **)&cluster->backup_keys, &keys.base);
+	apply_commit(apply, cluster);
+	apply_event(apply, *key ? WIRE__EVENT__SEVERITY__INFO : WIRE__EVENT__SEVERITY__WARNING, 0,
+		    "cluster", *key ? MSG_KEYS_BACKUPS_ENCRYPTED : MSG_KEYS_BACKUPS_PLAIN,
+		    apply->command->who);
 }
 
 /* ------------------------------------------------------------------ stores */

@@ -2,6 +2,7 @@
 #include "clusterd/core/backup/backup.h"
 
 #include "base/retention.h"
+#include "base/text.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
@@ -11,6 +12,7 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
+#include "wire/message.h"
 
 #define PHASE(x) WIRE__VM__PHASE__##x
 
@@ -41,6 +43,19 @@ const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id)
 const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
 {
 	return backup_store_by_id(state, vm->backup ? vm->backup->store : 0);
+}
+
+Wire__StoreRules *backup_store_rules(const struct state *state)
+{
+	Wire__StoreRules rules = WIRE__STORE_RULES__INIT;
+
+	rules.keys = state_cluster(state)->backup_keys;
+	return feature_level(state) >= FEATURE_STORE_2 ? wire_dup(&rules.base) : NULL;
+}
+
+bool backup_skips(const Wire__Vm *vm, const Wire__Disk *disk)
+{
+	return vm->backup && text_list_has(vm->backup->skip, disk->target);
 }
 
 /* Without the count, a second backup by hand would remove the first one of that day. */
@@ -182,6 +197,8 @@ bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire_
 	for (size_t i = 0; reads && i < vm->essence->n_disks; i++) {
 		const Wire__Disk *disk = vm->essence->disks[i];
 
+		if (backup_skips(vm, disk))
+			continue;
 		if (domain_disk_is_written(disk) && !node_reaches_image(state, disk->source, node))
 			return false;
 		for (size_t k = 0; domain_disk_is_written(disk) && k < disk->n_chain; k++)

@@ -52,6 +52,14 @@ enum backup_lane backup_lane(const Wire__BackupJob *job);
 Wire__BackupJob *backup_job(const Wire__Vm *vm);
 /* 0: the first one. */
 const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id);
+/* A point with an older key than these needs its passphrase. */
+enum { BACKUP_KEYS_MAX = 16 };
+/* How agents are to write points, for wire_free(); NULL: as the released versions do. */
+Wire__StoreRules *backup_store_rules(const struct state *state);
+
+/* Whether backup_skip leaves that disk out. */
+bool backup_skips(const Wire__Vm *vm, const Wire__Disk *disk);
+
 /* The setting backup_keep of a VM that has a record of backups, or its default. */
 const char *backup_retention(const struct state *state, const Wire__Vm *vm);
 /* Where the VM's next job writes. */

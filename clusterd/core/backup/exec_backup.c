@@ -143,6 +143,7 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "backup_to", store && vm->backup->store ? store->name : NULL);
 	add_setting(order, "backup", vm->backup->schedule);
 	add_setting(order, "backup_keep", vm->backup->keep);
+	add_setting(order, "backup_skip", vm->backup->skip);
 }
 
 static bool expects_last_point(const Wire__Vm *vm)
@@ -185,6 +186,7 @@ static void order_copy(const struct state *state, const Wire__Vm *vm, Wire__Back
 	add_replicas(state, order, vm);
 	add_partial_mark(order, vm);
 	add_seed(state, vm, order);
+	order->rules = backup_store_rules(state);
 	order->full = backup_job(vm)->full;
 	order->rate = state_setting_number(state, SET_BACKUP_BANDWIDTH_MIB_S) << 20;
 	order->duty_percent = (uint32_t)state_setting_number(state, SET_BACKUP_DUTY_PERCENT);

@@ -65,6 +65,11 @@ static bool peer_remove(struct apply *apply, Wire__Cluster *cluster, const char 
 	return true;
 }
 
+static const char *key_in_use(const Wire__Peer *peer)
+{
+	return *peer->new_key ? peer->new_key : peer->key;
+}
+
 static bool peer_is_valid(struct apply *apply, const Wire__Cluster *cluster,
 			  const Wire__PeerSet *set)
 {
@@ -84,10 +89,15 @@ static bool peer_is_valid(struct apply *apply, const Wire__Cluster *cluster,
 	    strlen(set->key) != KEY_DIGITS || strspn(set->key, "0123456789abcdef") != KEY_DIGITS)
 		return REFUSED(INVALID, MSG_PEER_INCOMPLETE);
 	for (size_t i = 0; i < cluster->n_peers; i++)
-		if (cluster->peers[i] != before && strcmp(cluster->peers[i]->key, set->key) == 0)
+		if (cluster->peers[i] != before &&
+		    (strcmp(cluster->peers[i]->key, set->key) == 0 ||
+		     strcmp(cluster->peers[i]->new_key, set->key) == 0))
 			return REFUSED(INVALID, MSG_PEER_KNOWN, cluster->peers[i]->name);
+	if (!before && set->new_token)
+		return REFUSED(NO_SUCH, MSG_PEER_NO_SUCH, set->name);
 	/* Terms and points are those of the site that had the key. */
-	if (before && (strcmp(before->key, set->key) != 0 || before->vault != set->vault))
+	if (before && ((strcmp(key_in_use(before), set->key) != 0 && !set->new_token) ||
+		       before->vault != set->vault))
 		return REFUSED(INVALID, MSG_PEER_OTHER_KEY, set->name, set->name);
 	return before || cluster->n_peers < SITE_PEERS_MAX ||
 	       REFUSED(LIMIT, MSG_PEER_TOO_MANY, SITE_PEERS_MAX);
@@ -115,6 +125,8 @@ static bool peer_put(struct apply *apply, Wire__Cluster *cluster, const Wire__Pe
 		peer_settle(apply, peer);
 	}
 	record_texts(&peer->n_addresses, &peer->addresses, set->addresses, set->n_addresses);
+	if (set->new_token)
+		record_text(&peer->new_key, set->key);
 	peer->port = set->port;
 	if (store)
 		peer->store = store->id;

@@ -10,6 +10,7 @@
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/backup.h"
+#include "messages/keys.h"
 #include "messages/site.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
@@ -114,6 +115,8 @@ static bool replica_add(struct apply *apply, Wire__Vm *vm, const Wire__Peer *pee
 {
 	if (!backup_store(apply->state, vm))
 		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
+	if (!peer->vault && vm->backup && *vm->backup->skip)
+		return REFUSED(INVALID, MSG_KEYS_SKIP_REPLICA, vm->name);
 	if (!apply_site_allows_start(apply, vm) || !replica_is_valid(apply, vm, peer, ask))
 		return false;
 	replica_put(apply, vm, peer, ask);
@@ -248,6 +251,7 @@ static bool site_take(struct apply *apply, Wire__Vm *vm, const Wire__Peer *peer,
 	/* Its disks are new, and the last point is of other ones. */
 	record_message((ProtobufCMessage **)&vm->backup->last, NULL);
 	vm->backup->since_ms = apply->command->time_ms;
+	record_text(&vm->backup->skip, "");
 	vm->backup->good_ms = 0;
 	record_message((ProtobufCMessage **)&replica->sent, &ask->point->base);
 	replica->sent->job = replica->served = replica->failures = 0;

@@ -6,6 +6,8 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/site.h"
 #include "migrate/phase.h"
@@ -36,6 +38,7 @@ Wire__AgentRequest *peer_call_begin(struct core *core, struct peer_call *call,
 	ask->request->body_case = WIRE__AGENT_REQUEST__BODY_PEER;
 	ask->request->peer = wire_new(&wire__peer_order__descriptor);
 	ask->request->peer->step = step;
+	ask->request->peer->rules = backup_store_rules(core->state);
 	ask->request->peer->job = ask->id;
 	ask->request->peer->stall_s =
 		(uint32_t)state_setting_number(core->state, SET_BACKUP_STALL_S);
@@ -148,15 +151,19 @@ static const char *store_here(const struct core *core, const Wire__Peer *peer)
 static uint64_t listener_digest(const struct core *core)
 {
 	const Wire__Cluster *cluster = state_cluster(core->state);
-	uint64_t digest = digest_start();
+	const Wire__BackupKeys *keys = cluster->backup_keys;
+	uint64_t digest = digest_add_u64(digest_start(), feature_level(core->state));
 	bool any = false;
 
+	if (keys && keys->encrypts && keys->n_keys)
+		digest = digest_add_text(digest, keys->keys[keys->n_keys - 1]);
 	for (size_t i = 0; !core_self(core)->witness && i < cluster->n_peers; i++) {
 		if (cluster->peers[i]->vault)
 			continue;
 		any = true;
 		digest = digest_add_u64(digest, cluster->peers[i]->id);
 		digest = digest_add_u64(digest, cluster->peers[i]->room_bytes);
+		digest = digest_add_text(digest, cluster->peers[i]->new_key);
 		digest = digest_add_text(digest, store_here(core, cluster->peers[i]));
 	}
 	return any ? digest_add_u64(digest, state_setting_number(core->state, SET_PEER_PORT)) | 1
@@ -269,7 +276,7 @@ static uint64_t route_digest(const Wire__Peer *peer)
 
 	for (size_t i = 0; i < peer->n_addresses; i++)
 		digest = digest_add_text(digest, peer->addresses[i]);
-	return digest;
+	return digest_add_text(digest, peer->new_key);
 }
 
 /* All nodes greet a peer until one of them is its asker. */

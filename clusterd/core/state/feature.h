@@ -103,6 +103,8 @@ enum feature {
 	FEATURE_STRANDED = 3,		/* a node that alone loses NFS can be powered off */
 	FEATURE_HARDWARE = 3,		/* nodes report failing hardware */
 	FEATURE_OUTAGES = 3,		/* starts and proofs are timed, and forecast */
+	FEATURE_STORE_2 = 3,		/* restore points of format 2, and backup_skip */
+	FEATURE_REKEY = 3,		/* the cluster's keys can be replaced */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -167,6 +167,11 @@ static const struct feature_field fields[] = {
 	{ &wire__incident_vm__descriptor, 530, FEATURE_OUTAGES },
 	{ &wire__incident_vm__descriptor, 531, FEATURE_OUTAGES },
 	{ &wire__incident_vm__descriptor, 532, FEATURE_OUTAGES },
+	{ &wire__cluster__descriptor, 540, FEATURE_STORE_2 },
+	{ &wire__vm_backup__descriptor, 540, FEATURE_STORE_2 },
+	{ &wire__command__descriptor, 540, FEATURE_STORE_2 },
+	{ &wire__peer__descriptor, 540, FEATURE_REKEY },
+	{ &wire__peer_set__descriptor, 540, FEATURE_REKEY },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

@@ -384,6 +384,7 @@ static void take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence *
 	/* The backing files stay known if the images are the same. */
 	if (!vm->essence || !domain_images_equal(vm->essence, essence))
 		record_text(&vm->chain_last, "");
+	apply_backup_follow_disks(vm, essence);
 	/* A node that could not run the old definition may run this one. */
 	apply_starts_forget(vm);
 	free(vm->xml == (char *)protobuf_c_empty_string ? NULL : vm->xml);

@@ -427,6 +427,7 @@ static const struct {
 	{ "backup", apply_vm_set_backup, FEATURE_BACKUPS },
 	{ "backup_to", apply_vm_set_backup_to, FEATURE_BACKUPS },
 	{ "backup_keep", apply_vm_set_backup_keep, FEATURE_BACKUPS },
+	{ "backup_skip", apply_vm_set_backup_skip, FEATURE_STORE_2 },
 };
 
 static bool change_vm_setting(struct apply *apply, Wire__Vm *vm, const Wire__Param *param)

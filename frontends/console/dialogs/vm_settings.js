@@ -6,7 +6,7 @@ import { commandTask, inTurn, openDialog } from "./dialog.js";
 import { designOf, field, fields, folded } from "./fields.js";
 
 const FIRST = ["memory", "vcpus", "ha", "priority", "tags", "notes"];
-export const BACKUP_KEYS = ["backup", "backup_to", "backup_keep"];
+export const BACKUP_KEYS = ["backup", "backup_to", "backup_keep", "backup_skip"];
 const GROUPS = {
   "Backups": BACKUP_KEYS,
   "Where it runs": ["owners", "prefer", "apart", "spread", "together", "near", "balance", "protect_network",
@@ -16,7 +16,7 @@ const GROUPS = {
   "Moves": ["drain", "downtime", "migration_timeout", "quick_if_needed", "postcopy_if_needed", "cpu"],
 };
 const TITLES = { vcpus: "Virtual CPUs", boot: "Boot order", ha: "Failover",
-  backup: "Schedule", backup_to: "Backup store", backup_keep: "Keep" };
+  backup: "Schedule", backup_to: "Backup store", backup_keep: "Keep", backup_skip: "Disks to leave out" };
 // An emptied field means this.
 const CLEARED = { backup: "no", owners: "all", on_hang: "none", ready: "started", back: "none",
   max_cpu_wait: "default", max_memory_wait: "default" };
@@ -33,7 +33,7 @@ function settingsOf(vm) {
   return {
     ...Object.fromEntries(alike.map(name => [name, String(vm[name])])),
     memory: range(next.memory_now_mib, next.memory_mib, size), vcpus: range(next.vcpus_now, next.vcpus, String),
-    backup: vm.backup?.schedule, backup_to: vm.backup?.store, backup_keep: vm.backup?.keep,
+    backup: vm.backup?.schedule, backup_to: vm.backup?.store, backup_keep: vm.backup?.keep, backup_skip: vm.backup?.skip,
     ha: yes(!vm.no_ha), managed: yes(!vm.unmanaged), template: yes(vm.is_template), balance: yes(!vm.no_balance),
     protect_network: yes(!vm.no_protect_network), postcopy_if_needed: yes(vm.postcopy_if_needed),
     cold_start_on_lost_save: yes(vm.cold_start_on_lost_save), quick_if_needed: yes(vm.quick_if_needed),

@@ -164,7 +164,7 @@ static bool covers_all_disks(const Wire__VmSnapshot *snapshot, const Wire__Vm *v
 		const Wire__Disk *disk = essence->disks[i];
 		const Wire__SnapshotLayer *layer = snapshots_layer(snapshot, disk->target);
 
-		if (!running_disks_cover(vm, disk))
+		if (!running_disks_cover(vm, disk) || (snapshot->backup && backup_skips(vm, disk)))
 			continue;
 		if (!layer || strcmp(layer->below, disk->source) != 0 || layer->top[0] != '/' ||
 		    essence_has_image(essence, layer->top) ||

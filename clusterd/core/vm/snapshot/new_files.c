@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
@@ -100,7 +101,7 @@ static char *list_images(const struct state *state, const Wire__Vm *vm, bool for
 		const char *unfit = why_disk_is_unfit(state, hardware, vm, disk, for_backup);
 		Wire__SnapshotLayer *layer;
 
-		if (!running_disks_cover(vm, disk))
+		if (!running_disks_cover(vm, disk) || (for_backup && backup_skips(vm, disk)))
 			continue;
 		if (unfit)
 			return mem_printf(MSG_SNAPSHOT_DISK_UNFIT, disk->target, disk->source,

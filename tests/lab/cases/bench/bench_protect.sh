@@ -6,6 +6,6 @@
 # setup: extra
 # limit: 900
 . "$lab_home/lib/bench.sh"
-need_programs virtnbdbackup:virtnbdbackup
+need_programs virtnbdbackup:virtnbdbackup strace:strace
 bench protect --runs 1 --mib 64 --changed 4 --seconds 130
-has_figures 'd["points"], d["drain"], d["site"]'
+has_figures 'd["points"], d["nights"], d["drain"], d["site"]'

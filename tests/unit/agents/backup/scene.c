@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "backup/keys.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "process/run.h"
@@ -109,7 +110,7 @@ void scene_start(struct scene *scene, Wire__BackupOrder__Step step)
 	if (scene->agent == 0) {
 		dup2(pair[1], CHANNEL_FD);
 		fcntl(CHANNEL_FD, F_SETFD, 0);
-		execl(program, program, NULL);
+		execl(program, program, "--key", "secret.key", NULL);
 		_exit(127);
 	}
 	close(pair[1]);
@@ -217,6 +218,45 @@ enum backup_kind scene_backup(struct scene *scene)
 	return (enum backup_kind)scene->reply->point->kind;
 }
 
+void scene_use_format_2(struct scene *scene, const char *passphrase)
+{
+	_cleanup_(buf_free) struct buf secret = { 0 };
+	_cleanup_(freep) char *wrapped = NULL, *digits = NULL;
+	struct seal seal;
+
+	wire__store_rules__init(&scene->rules);
+	scene->order.rules = &scene->rules;
+	if (!passphrase)
+		return;
+	buf_printf(&secret, "%032d", 7);
+	CU_ASSERT_FATAL(seal_new(passphrase, 10, &seal) == 0 &&
+			seal_wrap(&seal, &secret, &wrapped) == 0);
+	digits = seal_to_hex(seal.key, sizeof(seal.key));
+	CU_ASSERT(shell("printf %s >secret.key; printf %s >%s", buf_str(&secret), digits,
+			backup_keys_add(&seal).key_id));
+	argv_add(&scene->texts, wrapped);
+	scene->key = scene->texts.items[scene->texts.count - 1];
+	wire__backup_keys__init(&scene->keys);
+	scene->keys.keys = &scene->key;
+	scene->keys.n_keys = scene->keys.encrypts = 1;
+	scene->rules.keys = &scene->keys;
+}
+
+static bool disk_is_true(const struct backup_point *point, const struct backup_disk *disk,
+			 uint64_t job)
+{
+	_cleanup_(freep) char *image = backup_point_image_path(point, disk->target);
+	_cleanup_(freep) char *words =
+		backup_point_is_encrypted(point)
+			? mem_printf("--object secret,id=k,file=%s --image-opts driver=qcow2,"
+				     "encrypt.key-secret=k,file.driver=qcow2,file.file.filename=%s "
+				     "driver=raw,file.filename=", point->encryption.key_id, image)
+			: mem_printf("-F raw %s ", image);
+
+	return shell("t=truth/%" PRIu64 "%s; qemu-img compare %s$t && "
+		     "test $(stat -c %%s $t) = %" PRIu64, job, disk->target, words, disk->size);
+}
+
 bool scene_is_true(struct scene *scene, uint64_t job)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
@@ -225,10 +265,7 @@ bool scene_is_true(struct scene *scene, uint64_t job)
 		       backup_sums_check(point, NULL, &why) == 0;
 
 	for (size_t i = 0; is_true && i < point->n_disks; i++)
-		is_true = shell("t=truth/%" PRIu64 "%s; qemu-img compare -F raw %s/%s.qcow2 $t && "
-				"test $(stat -c %%s $t) = %" PRIu64,
-				job, point->disks[i].target, point->path, point->disks[i].target,
-				point->disks[i].size);
+		is_true = disk_is_true(point, &point->disks[i], job);
 	if (!is_true)
 		printf("the point of job %" PRIu64 " is not true: %s\n", job, buf_str(&why));
 	return is_true;

@@ -25,6 +25,9 @@ struct scene {
 	Wire__VmSnapshot snapshot;
 	Wire__SnapshotLayer layers[SCENE_DISKS], *layer_list[SCENE_DISKS];
 	Wire__BackupPoint point;
+	Wire__StoreRules rules;
+	Wire__BackupKeys keys;
+	char *key;
 	char points[SCENE_JOBS][256]; /* by job, from the root */
 	struct argv texts;
 	/* The agent that runs, and what the last one has said. */
@@ -37,6 +40,8 @@ struct scene {
 /* The VM has the disk vda, a qcow2 image of 4 MiB in volume/vda. */
 void scene_begin(struct scene *scene);
 void scene_end(struct scene *scene);
+/* The next points have that format, and are encrypted unless the passphrase is NULL. */
+void scene_use_format_2(struct scene *scene, const char *passphrase);
 /* The absolute path, which lasts until the end. */
 char *scene_path(struct scene *scene, const char *path);
 void scene_set_disk(struct scene *scene, size_t index, const char *target, const char *path,

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/chain.h"
+#include "backup/peer/fetch.h"
 #include "backup/peer/records.h"
 #include "backup/peer/stream.h"
 #include "backup/peer/token.h"
@@ -445,6 +446,89 @@ static void test_room(void)
 	sites_end();
 }
 
+static void test_first_of_each_period(void)
+{
+	begin();
+	for (int i = 0; i < 5; i++)
+		step();
+	send_records_slowly("new");
+	site_stop(&B->receiver);
+	CU_ASSERT(shell(VAULT "setup --keep 2m", sites_build));
+	set_arrival(2, 400);
+	set_arrival(3, 300);
+	set_arrival(4, 300);
+	set_arrival(5, 200);
+	set_arrival(6, 200);
+	CU_ASSERT(shell("cd b/store/" RECORDS "; touch -d '400 days ago' old; "
+			"touch -d '2020-01-01' older"));
+	expire_until(3);
+	CU_ASSERT(site_has(B, "2027-01-15T0800-3") && site_has(B, "2027-01-15T0800-5"));
+	CU_ASSERT(site_is_true(B));
+	CU_ASSERT(shell("test \"$(echo $(ls b/store/" RECORDS "))\" = 'new old'"));
+	sites_end();
+}
+
+static void test_silence_and_wrong_clocks(void)
+{
+	begin();
+	step();
+	step();
+	CU_ASSERT(shell("! " VAULT "check >said && grep '^c has not sent' said && ! grep ^a said",
+			sites_build));
+	CU_ASSERT(shell("printf '#!/bin/sh\\necho \"$1\" >>%%s/alarms' $PWD >tell; chmod +x tell; "
+			VAULT "setup --forget c --alarm $PWD/tell && " VAULT "check",
+			sites_build, sites_build));
+	site_stop(&B->receiver);
+	set_arrival(2, 1100);
+	set_arrival(3, 1099);
+
+	CU_ASSERT(shell("touch -d '1099 days ago' b/store/.clock"));
+	serve();
+	CU_ASSERT(shell("until grep 'clock is 109.*no backups expire' alarms; do sleep 0.1; done"));
+	CU_ASSERT_EQUAL(site_count(B), 2);
+
+	CU_ASSERT(shell("touch -d '3 years' b/store/.clock"));
+	site_point(A, NULL);
+	CU_ASSERT(!site_send(A, B) && site_said("no backups are accepted"));
+
+	CU_ASSERT(shell(VAULT "accept-clock", sites_build));
+	serve();
+	CU_ASSERT(shell("until grep '^a has sent no VM backup' alarms; do sleep 0.1; done"));
+	CU_ASSERT_EQUAL(site_count(B), 1);
+	sites_end();
+}
+
+static int fetch_as(const struct site *site)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *directory = realpath("fetched", NULL);
+
+	return peer_fetch_point(&site->identity, &B->place, SCENE_UUID, A->point, directory, NULL,
+				&why);
+}
+
+static void test_fetch(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(json_decrefp) json_t *rows = NULL;
+
+	begin();
+	step();
+	step();
+	CU_ASSERT(shell("mkdir fetched; " VAULT "setup --allow-restore c=1h", sites_build));
+	CU_ASSERT(fetch_as(A) == -EREMOTE && fetch_as(C) == -EREMOTE);
+	CU_ASSERT(peer_fetch_list(&C->identity, &B->place, NULL, &rows, &why) == 0 &&
+		  json_array_size(rows) == 0);
+	CU_ASSERT(shell(VAULT "setup --allow-restore a=1h", sites_build) && fetch_as(A) == 0);
+	CU_ASSERT(shell("qemu-img compare fetched/%s/vda.qcow2 a/vda.raw", A->point));
+	CU_ASSERT(shell(VAULT "setup --allow-restore a=1ms", sites_build));
+	CU_ASSERT_EQUAL(fetch_as(A), -EREMOTE);
+	sites_end();
+}
+
 UNIT_MAIN("vault", { "setup", test_setup }, { "harm", test_harm }, { "expiry", test_expiry },
 	  { "forged times", test_forged_times }, { "long chain", test_long_chain },
-	  { "room", test_room })
+	  { "room", test_room },
+	  { "first-of-each-period", test_first_of_each_period },
+	  { "silence-and-wrong-clocks", test_silence_and_wrong_clocks },
+	  { "fetch", test_fetch })

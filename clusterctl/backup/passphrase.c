@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterctl/recovery/passphrase.h"
+#include "clusterctl/backup/passphrase.h"
 
 #include <errno.h>
 #include <string.h>

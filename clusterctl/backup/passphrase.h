@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The passphrase of the cluster's backups: from the terminal, or from stdin with --secret-stdin. */
-#ifndef CLUSTERCTL_RECOVERY_PASSPHRASE_H
-#define CLUSTERCTL_RECOVERY_PASSPHRASE_H
+/* The passphrase of cluster or VM backups: from the terminal, or from stdin with --secret-stdin. */
+#ifndef CLUSTERCTL_BACKUP_PASSPHRASE_H
+#define CLUSTERCTL_BACKUP_PASSPHRASE_H
 
 #include "base/buf.h"
 #include "clusterctl/client/session.h"

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Gets backups back from a vault that allows it. -EREMOTE: the vault has refused. */
+#ifndef BACKUP_PEER_FETCH_H
+#define BACKUP_PEER_FETCH_H
+
+#include "backup/peer/connect.h"
+
+/*
+ * Lists the points of the VMs that have had that name or uuid; NULL: of all. Each VM's are in the
+ * order of their arrival, as objects with a valid `vm`, `uuid` and `point`.
+ */
+int peer_fetch_list(const struct peer_identity *identity, const struct peer_place *place,
+		    const char *vm, json_t **ret, struct buf *why);
+
+/*
+ * Makes it a point without a parent in that directory of a VM, which nobody else uses meanwhile. An
+ * encrypted point stays so. After a cut line, the next call goes on where this one has ended.
+ */
+int peer_fetch_point(const struct peer_identity *identity, const struct peer_place *place,
+		     const char *uuid, const char *name, const char *vm_path,
+		     const struct backup_progress *progress, struct buf *why);
+
+#endif

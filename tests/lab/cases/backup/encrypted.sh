@@ -1,0 +1,103 @@
+# shellcheck shell=bash disable=SC2154
+# encrypted backups go to a vault and a second site, and come back from both, and by the guide's standard tools
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+# lab: fresh -n 1 --far 1 --vault
+# limit: 900
+. "$lab_home/lib/steps.sh"
+. "$lab_home/lib/backups.sh"
+. "$lab_home/lib/sites.sh"
+name=stepper held=/var/held passphrase='five words make a passphrase'
+marker=the-guest-has-written-this
+
+at_terminal() { /usr/bin/python3 -IS "$lab_home/lib/answer.py" "$@"; }
+encrypt() { # REPEATED
+	at_terminal "^Passphrase: $=$passphrase" "^Repeat the passphrase: $=$1" -- \
+		"$lab_home/lab" -d "$lab_dir" exec n1 clusterctl vm backup encrypt
+}
+in_vault() { lab exec vault test -e "$held/$1/backup.json"; }
+back_up() {
+	done_ ctl vm backup now $name
+	point=$(last_point $name)
+	until_true "the vault has it" in_vault "$point"
+}
+is_whole() { done_ cmp -i 8M:0 "$1" "$scratch/ballast"; }
+vm_is_whole() {
+	qemu-img convert -U -O raw "$lab_dir/shared/$(disk_of "$1" vdb | cut -d / -f 3-)" "$scratch/vdb.read"
+	is_whole "$scratch/vdb.read"
+}
+vault_has_one() { [[ $(lab exec vault clusterd-vault list | grep -c encrypted) == 1 ]]; }
+
+pair_sites
+site=$peer
+token=$(ctl peer token --json | field 'd["token"]')
+said=$(lab exec vault clusterd-vault setup --directory $held --days 1 --accept "near=$token")
+done_ lab exec vault systemctl enable --now clusterd-vault
+type_peer_add "$said"
+add_heavy_stepping
+echo $marker | dd of="$scratch/ballast" conv=notrunc status=none
+qemu-io -c "write -s $scratch/ballast 8M 1M" "$lab_dir/shared/$name/vdb.qcow2" >/dev/null
+done_ ctl vm set $name backup_keep=2
+done_ ctl vm start $name
+steps_on
+
+note "encryption begins only when the passphrase was typed back"
+refused 2 'backups are lost.*do not match' encrypt "another one"
+equal "keys" true "$({ ctl status --json || true; } | field 'd["cluster"]["backup_keys"] is None')"
+done_ encrypt "$passphrase"
+done_ ctl replica add $name --to "$peer"
+back_up
+has "the same passphrase again" "already encrypted" "$(encrypt "$passphrase" 2>&1)"
+bytes=$(line_bytes)
+for _ in 1 2; do back_up; done
+(($(line_bytes) - bytes < (ballast_mib << 20))) || fail "two increments took $(($(line_bytes) - bytes)) bytes on the line"
+equal "files in the clear" "" "$(grep -rlE "$marker|<domain" "$vault" || true)"
+equal "those of the vault" "" "$(lab exec vault grep -rlE "$marker|<domain" $held || true)"
+
+note "the cluster needs no passphrase"
+done_ ctl vm backup restore $name --as local
+vm_is_whole local
+has "its test boot" 'still running' "$(ctl vm backup verify $name --timeout 2s || true)"
+equal "screenshots in the store" "" "$(find "$vault" -name 'screen.*')"
+
+note "the vault merges and checks what it cannot read"
+done_ lab exec vault systemctl stop clusterd-vault
+lab exec vault sh -c "sed -i '/\"from\"/,/}/s/\"at_ms\": .*/\"at_ms\": 1000/' $held/*/*/backup.json"
+done_ lab exec vault systemctl start clusterd-vault
+until_true "the older points have expired" vault_has_one
+done_ lab exec vault clusterctl vm backup verify $name --sums --from $held
+
+note "a restore from the vault"
+refused 1 'allow-restore near=' ctl vm backup restore $name --vault "$peer" --as fetched
+done_ lab exec vault clusterd-vault setup --allow-restore near=1h
+has "its list" "${point#*/}" "$(ctl vm backup list --vault "$peer")"
+done_ ctl vm backup restore $name --vault "$peer" --as fetched
+vm_is_whole fetched
+equal "temporary copies" "" "$(find "$lab_dir/shared" -name '.from-vault*' -o -name '.trash*')"
+
+note "without a cluster"
+alone() { lab exec vault clusterctl vm backup restore $name --from $held --disk vdb --to /var/vdb.raw --secret-stdin; }
+refused 1 'passphrase does not decrypt' alone <<<"passphrase=five other words are wrong"
+done_ alone <<<"passphrase=$passphrase"
+lab exec vault cat /var/vdb.raw >"$scratch/alone.raw"
+is_whole "$scratch/alone.raw"
+typed=$(sed -n "/^    python3 -c/,/^$/{s/^    //; s/vda/vdb/g; s,/srv/,$scratch/,; p}" "$lab_home/../../doc/vm-restore.md")
+done_ at_terminal "^Password: $=$passphrase" -- env -C "$vault/$point" sh -c "$typed"
+is_whole "$scratch/vdb.raw"
+
+note "a second site encrypts by its own passphrase"
+done_ ctl replica remove $name
+done_ far ctl vm backup encrypt --secret-stdin <<<"passphrase=the words of the far site"
+done_ ctl replica add $name --to "$site"
+until_true "it has arrived" ctl replica sync $name
+for way in "near far" "far near"; do
+	read -r from to <<<"$way"
+	boots=$($to step_boots)
+	done_ "$from" ctl replica switch $name
+	$from steps_catch_up
+	last=$($from last_step)
+	$to boots_between "$boots" "$last" $((last + 1))
+	$to vm_is_whole $name
+done
+equal "files in the clear" "" "$(grep -rlE "$marker|<domain" "$vault" "$far_store" || true)"
+far case_end
