@@ -32,6 +32,8 @@ struct pass {
 	struct backup_image *target;
 	uint8_t *source_data, *backing_data; /* sets of clusters */
 	uint8_t *now, *before;		     /* the content of a run */
+	uint8_t *ahead;			     /* and of the next one */
+	int64_t ahead_cookie;		     /* of its read; 0: none was begun */
 	uint64_t due_us, unflushed;
 	uint64_t awake_us; /* it has worked since then */
 	bool is_in_place;
@@ -43,8 +45,21 @@ struct written {
 	uint64_t cluster, sum;
 };
 
+static int await_read(struct nbd_handle *nbd, int64_t cookie)
+{
+	int r = cookie < 0 ? -1 : 0;
+
+	while (r == 0 && (r = nbd_aio_command_completed(nbd, (uint64_t)cookie)) == 0)
+		r = nbd_poll(nbd, -1) < 0 ? -1 : 0;
+	return r;
+}
+
 static void pass_free(struct pass *pass)
 {
+	/* The source outlives the pass, and would write to a buffer that is gone. */
+	if (pass->ahead_cookie)
+		await_read(pass->copy->source->nbd, pass->ahead_cookie);
+	free(pass->ahead);
 	backup_image_free(pass->target);
 	free(pass->source_data);
 	free(pass->backing_data);
@@ -60,6 +75,7 @@ static struct pass pass_of(const struct backup_copy *copy)
 			      .source_data = backup_clusters_new(copy->source->size),
 			      .backing_data = backup_clusters_new(copy->source->size),
 			      .now = mem_array(RUN_MAX, BACKUP_CLUSTER),
+			      .ahead = mem_array(RUN_MAX, BACKUP_CLUSTER),
 			      .before = mem_array(RUN_MAX, BACKUP_CLUSTER),
 			      .awake_us = clock_us() };
 }
@@ -212,6 +228,34 @@ static void keep_rate(struct pass *pass, size_t len)
 	pass->due_us += len * UINT64_C(1000000) / pass->copy->rate;
 }
 
+/*
+ * Fills pass->now. Unless the copy is to be slow, it also begins to read the next run, if that has
+ * the full length and follows at once; copy_all() then asks for exactly that one.
+ */
+static int read_run(struct pass *pass, uint64_t first, uint64_t n)
+{
+	const struct backup_copy *copy = pass->copy;
+	struct nbd_handle *nbd = copy->source->nbd;
+	int64_t cookie = pass->ahead_cookie;
+	uint8_t *spare = pass->now;
+	uint64_t next = first + n;
+	bool goes_on = !is_gentle(copy) && !copy->rate &&
+		       next + RUN_MAX <= backup_clusters_in(copy->source->size);
+
+	pass->now = pass->ahead;
+	pass->ahead = spare;
+	if (!cookie)
+		cookie = nbd_aio_pread(nbd, pass->now, bytes_of(copy, first, n),
+				       first * BACKUP_CLUSTER, NBD_NULL_COMPLETION, 0);
+	for (uint64_t i = 0; goes_on && i < RUN_MAX; i++)
+		goes_on = deed_unread(pass, next + i) == COPY;
+	pass->ahead_cookie = 0;
+	if (goes_on)
+		pass->ahead_cookie = nbd_aio_pread(nbd, spare, bytes_of(copy, next, RUN_MAX),
+						   next * BACKUP_CLUSTER, NBD_NULL_COMPLETION, 0);
+	return await_read(nbd, cookie);
+}
+
 static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *why)
 {
 	const struct backup_copy *copy = pass->copy;
@@ -220,7 +264,7 @@ static int copy_run(struct pass *pass, uint64_t first, uint64_t n, struct buf *w
 	int r = 0;
 
 	keep_rate(pass, len);
-	if (nbd_pread(copy->source->nbd, pass->now, len, first * BACKUP_CLUSTER, 0) < 0)
+	if (read_run(pass, first, n) < 0)
 		return backup_image_fail(copy->source, why);
 	/* The target shows its backing file wherever it has not been written yet. */
 	if (!copy->changed && *copy->backing &&

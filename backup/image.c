@@ -86,7 +86,9 @@ static void __attribute__((noreturn))
 become_server(const struct argv *words, int listener, int errors_fd, pid_t parent)
 {
 	char pid[32], fds[] = "LISTEN_FDS=1", locale[] = "LC_ALL=C.UTF-8";
-	char *environment[] = { pid, fds, locale, NULL };
+	/* glibc would map and clear fresh pages for each request. */
+	char heap[] = "MALLOC_MMAP_THRESHOLD_=16777216", trim[] = "MALLOC_TRIM_THRESHOLD_=67108864";
+	char *environment[] = { pid, fds, locale, heap, trim, NULL };
 	sigset_t blocked;
 
 	snprintf(pid, sizeof(pid), "LISTEN_PID=%d", (int)getpid());
