@@ -6,6 +6,7 @@
 #include <nettle/sha2.h>
 #include <string.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "backup/blocks.h"
 #include "backup/copy.h"
@@ -164,7 +165,7 @@ int backup_absorb_check(const struct backup_point *point, const struct backup_di
 
 /* ---------------------------------------------------------------- before the first write */
 
-static int check_room(const struct absorbing *work)
+static int check_room(const struct absorbing *work, uint64_t *bytes)
 {
 	uint64_t end = backup_clusters_in(work->size), needed = SPARE_BLOCKS, table = UINT64_MAX;
 	_cleanup_(backup_map_freep) struct backup_map *map = NULL;
@@ -181,7 +182,8 @@ static int check_room(const struct absorbing *work)
 			  table != at / BACKUP_TABLE_CLUSTERS;
 		table = at / BACKUP_TABLE_CLUSTERS;
 	}
-	return needed * BACKUP_CLUSTER > (uint64_t)room.f_bfree * room.f_frsize ? -ENOSPC : 0;
+	*bytes += needed * BACKUP_CLUSTER;
+	return *bytes / room.f_frsize >= (geteuid() ? room.f_bavail : room.f_bfree) ? -ENOSPC : 0;
 }
 
 /*
@@ -254,6 +256,21 @@ static int carry_sums_over(const struct absorbing *work, struct backup_blocks *b
 	return r == -EBADMSG ? compare_kept(work, (struct kept_walk){ .to = blocks }) : r;
 }
 
+int backup_absorb_prepare(const struct backup_chain *chain, size_t n, const char *target,
+			  const struct backup_progress *progress, uint64_t *room_bytes,
+			  struct buf *why)
+{
+	_cleanup_(absorbing_free) struct absorbing work = { .progress = progress };
+	int r = backup_sums_check_top(chain, n - 1, progress, why);
+
+	if (r < 0)
+		return r;
+	r = absorbing_begin(chain, n, target, &work);
+	if (r == 0 && !work.disk->heir)
+		r = check_room(&work, room_bytes) ?: check_changing_blocks(&work);
+	return r < 0 ? explain(&work, r, why) : 0;
+}
+
 int backup_absorb(const struct backup_chain *chain, size_t n, const char *target,
 		  const struct backup_progress *progress, struct backup_sum *ret_sum,
 		  struct buf *why)
@@ -262,8 +279,6 @@ int backup_absorb(const struct backup_chain *chain, size_t n, const char *target
 	_cleanup_(backup_blocks_freep) struct backup_blocks *blocks = NULL;
 	int r = absorbing_begin(chain, n, target, &work);
 
-	if (r == 0 && !work.disk->heir)
-		r = check_room(&work) ?: check_changing_blocks(&work);
 	r = r ?: backup_blocks_edit(work.path, &blocks);
 	if (r < 0)
 		return explain(&work, r, why);

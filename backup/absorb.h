@@ -11,9 +11,15 @@
 #include "backup/chain.h"
 
 /*
+ * Checks the sums and the room for backup_absorb(), and changes no image. *room_bytes is what other
+ * images will need, and grows by what this one will. Errors: -EBADMSG, -ENOSPC.
+ */
+int backup_absorb_prepare(const struct backup_chain *chain, size_t n, const char *target,
+			  const struct backup_progress *progress, uint64_t *room_bytes,
+			  struct buf *why);
+/*
  * Writes the first n - 1 images of the heir's chain into the next one, or goes on with that. The
- * caller has the exclusive lock, has checked the sums of those images, and gives the result to the
- * heir. After -EBADMSG or -ENOSPC at the beginning, the absorbing point is still whole.
+ * caller has the exclusive lock, has prepared this very chain, and gives the result to the heir.
  */
 int backup_absorb(const struct backup_chain *chain, size_t n, const char *target,
 		  const struct backup_progress *progress, struct backup_sum *ret_sum,

@@ -71,14 +71,17 @@ static int join_all(const struct backup_catalogue *catalogue, const struct fate 
 
 	for (size_t i = catalogue->n; r == 0 && i-- > 0;) {
 		const struct backup_point *point = catalogue->points[i];
+		struct backup_join_order orders[BACKUP_DISKS_MAX];
+		size_t count = 0;
 
-		for (size_t k = 0; r == 0 && !fates[i].goes && k < point->n_disks; k++) {
-			size_t n = images_to_join(catalogue, fates, i, &point->disks[k]);
-
-			if (n > 1)
-				r = backup_join_going(catalogue, point, point->disks[k].target, n,
-						      progress, why);
+		for (size_t k = 0; !fates[i].goes && k < point->n_disks; k++) {
+			orders[count] = (struct backup_join_order){
+				point, point->disks[k].target,
+				images_to_join(catalogue, fates, i, &point->disks[k])
+			};
+			count += orders[count].n > 1;
 		}
+		r = backup_join_going(catalogue, orders, count, progress, why);
 	}
 	return r;
 }
@@ -131,7 +134,7 @@ int backup_remove_batch(const struct backup_catalogue *catalogue,
 		return 0;
 	decide(catalogue, fates);
 	r = join_all(catalogue, fates, progress, why);
-	if (r == -ENOSPC)
+	if (r == -ENOSPC || r == -EINPROGRESS)
 		discard_unneeded(catalogue, fates, progress, &more);
 	return r < 0 ? r : discard_unneeded(catalogue, fates, progress, why);
 }

@@ -85,6 +85,20 @@ static int open_parent(const struct backup_point *child, const char *name,
 	return 0;
 }
 
+/* Replaces the point by the parent that its record names for the disk. */
+static bool skip_point(struct backup_point **point, const char *target)
+{
+	const struct backup_disk *disk = backup_point_disk(*point, target);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct backup_point *parent = NULL;
+
+	if (!disk || !*disk->parent || open_parent(*point, disk->parent, &parent, &why) < 0)
+		return false;
+	backup_point_free(*point);
+	*point = parent;
+	return true;
+}
+
 /* After a failure, the chain has the images above the one with the flaw. */
 static int walk_chain(const struct backup_point *point, const char *target, bool any_length,
 		      struct backup_chain *chain, struct buf *why)
@@ -98,6 +112,8 @@ static int walk_chain(const struct backup_point *point, const char *target, bool
 		int error = -EBADMSG;
 		const char *flaw = image_flaw(chain, at, target, any_length, &error), *parent;
 
+		if (flaw && any_length && chain->n && skip_point(&at, target))
+			continue;
 		if (flaw) {
 			r = backup_fail(why, error, "%s" BACKUP_IMAGE_ENDING " of %s %s", target,
 					at->name, flaw);

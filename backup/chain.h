@@ -25,8 +25,8 @@ struct backup_chain {
 int backup_chain_read(const struct backup_point *point, const char *target,
 		      struct backup_chain *ret, struct buf *why);
 /*
- * The same for a salvage: a file may have any length, and the chain ends above the first image that
- * QEMU must not open. It may have no image at all.
+ * The same for a salvage: a file may have any length, and the chain lacks the images that QEMU must
+ * not open. It is empty if the point's own image is one of them.
  */
 void backup_chain_read_rest(const struct backup_point *point, const char *target,
 			    struct backup_chain *ret);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/damage.h"
 
+#include <string.h>
+#include <sys/param.h>
+
 #include <errno.h>
 #include <string.h>
 
@@ -117,9 +120,10 @@ static int survey_chain(const struct backup_chain *chain, const char *target,
 		else
 			blame_all_the_rest(findings);
 		free(bad.set);
+		if (strcmp(backup_point_disk(chain->points[i], target)->parent,
+			   i + 1 < chain->n ? chain->points[i + 1]->name : "") != 0)
+			blame_all_the_rest(findings);
 	}
-	if (*backup_point_disk(chain->points[chain->n - 1], target)->parent)
-		blame_all_the_rest(findings);
 	return r;
 }
 
@@ -158,5 +162,73 @@ int backup_damage_find(const struct backup_chain *chain, const char *target,
 	}
 	if (r == 0)
 		*ret = inner.damaged ? steal_ptr(inner.damaged) : steal_ptr(outer.damaged);
+	return r;
+}
+
+/* ---------------------------------------------------------------- before an increment */
+
+/* Marks nothing if the inner image does not open, so that all of it is checked then. */
+static void mark_inner_data(const struct backup_chain *chain, struct findings *outer,
+			    const struct backup_progress *progress)
+{
+	_cleanup_(backup_image_freep) struct backup_image *stored = NULL;
+	_cleanup_(backup_map_freep) struct backup_map *map = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (backup_chain_open_stored(chain, &stored, &why) < 0 ||
+	    backup_map_open_within(stored, &map) < 0)
+		return;
+	for (uint64_t at = 0, block; backup_map_next(map, &at, &block); at++) {
+		if (block != BACKUP_BLOCK_ZEROS && block < outer->clusters)
+			backup_clusters_put(outer->given, block);
+		backup_progress_step(progress, 0);
+	}
+}
+
+/* Checks the image's own tables, and those of its clusters that are not given yet. */
+static int check_rest(const struct backup_chain *chain, size_t index, const char *target,
+		      struct findings *findings, const struct backup_progress *progress)
+{
+	const struct backup_sum *sum = &backup_point_image(chain->points[index], target)->sum;
+	_cleanup_(backup_blocks_freep) struct backup_blocks *blocks = NULL;
+	_cleanup_(backup_map_freep) struct backup_map *map = NULL;
+	int r = backup_blocks_open(chain->images[index], sum, progress, &blocks)
+			?: backup_map_open(chain->images[index], &map);
+
+	for (uint64_t i = 0; r == 0 && i <= map->l1_blocks; i++)
+		r = backup_blocks_check(blocks, i ? map->l1_block + i - 1 : 0);
+	for (uint64_t at = 0; r == 0 && at < map->clusters; at += BACKUP_TABLE_CLUSTERS) {
+		if (backup_map_table(map, at) != BACKUP_BLOCK_NONE)
+			r = backup_blocks_check(blocks, backup_map_table(map, at));
+		backup_progress_step(progress, 0);
+	}
+	for (uint64_t at = 0, block;
+	     r == 0 && backup_map_next(map, &at, &block) && at < findings->clusters; at++) {
+		if (block != BACKUP_BLOCK_ZEROS && !backup_clusters_has(findings->given, at))
+			r = backup_blocks_check(blocks, block);
+		backup_clusters_put(findings->given, at);
+		backup_progress_step(progress, 0);
+	}
+	return r ?: map->error;
+}
+
+int backup_damage_check_tables(const struct backup_point *point, const char *target,
+			       const struct backup_progress *progress, struct buf *why)
+{
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(findings_free) struct findings outer = { 0 };
+	int r = backup_point_is_encrypted(point) ? backup_chain_read(point, target, &chain, why)
+						 : 0;
+
+	if (!chain.n)
+		return r;
+	outer = findings_for(MIN(backup_point_image_size(point, backup_point_disk(point, target)),
+				 BACKUP_DISK_MAX));
+	mark_inner_data(&chain, &outer, progress);
+	for (size_t i = 0; r == 0 && i < chain.n; i++)
+		if (check_rest(&chain, i, target, &outer, progress) < 0)
+			r = backup_sums_check_file(chain.points[i],
+						   strrchr(chain.images[i], '/') + 1, progress,
+						   why);
 	return r;
 }

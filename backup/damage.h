@@ -13,4 +13,11 @@
 int backup_damage_find(const struct backup_chain *chain, const char *target,
 		       const struct backup_progress *progress, uint8_t **ret, struct buf *why);
 
+/*
+ * Checks all of an encrypted disk but the guest's data, and notes damage as sums.h does. The tables
+ * decide where an increment writes, so their damage would spread to it and to the vault.
+ */
+int backup_damage_check_tables(const struct backup_point *point, const char *target,
+			       const struct backup_progress *progress, struct buf *why);
+
 #endif

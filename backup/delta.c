@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "backup/chain.h"
+#include "backup/damage.h"
 #include "backup/image.h"
 #include "backup/map.h"
 #include "backup/sums.h"
@@ -135,8 +136,11 @@ static int open_decrypted(const struct fork *fork, const char *target,
 			  const struct backup_progress *progress, struct backup_delta *delta,
 			  struct buf *why)
 {
-	int r = open_both(fork, backup_chain_open, delta, why);
+	int r = backup_damage_check_tables(fork->now.points[0], target, progress, why);
 
+	if (r == 0 && fork->before.n)
+		r = backup_damage_check_tables(fork->before.points[0], target, progress, why);
+	r = r ?: open_both(fork, backup_chain_open, delta, why);
 	if (r < 0)
 		return r;
 	if (delta->now->size != backup_point_disk(fork->now.points[0], target)->size)

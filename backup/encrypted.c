@@ -107,7 +107,7 @@ int backup_encrypted_create(const char *path, const char *backing, uint64_t size
 		r = put_empty_inner(path, size, object, why);
 	r = r ?: name_for_writing(path, &name, why);
 	r = r ?: backup_image_edit(name, path, object, &image, why);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	if (image->size == size) {
 		*ret = steal_ptr(image);

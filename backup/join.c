@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "backup/absorb.h"
 #include "backup/blocks.h"
 #include "backup/copy.h"
+#include "backup/map.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
 #include "backup/sums.h"
@@ -76,6 +78,7 @@ static int switch_image(const struct join *join, const char *joined, const struc
 	if (reused) {
 		backup_point_image(before, join->target)->checked_ms = reused->checked_ms;
 		backup_point_image(before, join->target)->checked_blocks = reused->checked_blocks;
+		backup_point_image(before, join->target)->is_damaged = reused->is_damaged;
 	}
 	r = backup_point_save(before, why);
 	if (r < 0)
@@ -172,18 +175,48 @@ static bool may_reuse(const struct backup_catalogue *catalogue, const struct joi
 	       lstat(join->chain.images[join->n - 1], &st) == 0 && st.st_nlink == 1;
 }
 
+/* A file never shrinks in place, so one that the guest has mostly cleared is copied. */
+static bool is_worth_a_copy(const struct join *join)
+{
+	enum { SMALL_BLOCKS = 64 };
+	_cleanup_(backup_map_freep) struct backup_map *map = NULL;
+	uint64_t used = 0, bytes = 0;
+	struct statvfs room;
+
+	if (backup_map_open(join->chain.images[join->n - 1], &map) < 0)
+		return false;
+	for (uint64_t at = 0, block; backup_map_next(map, &at, &block); at++) {
+		used += block != BACKUP_BLOCK_ZEROS;
+		backup_progress_step(join->progress, 0);
+	}
+	used += map->clusters / BACKUP_TABLE_CLUSTERS + SMALL_BLOCKS;
+	for (size_t i = 0; i < join->n - 1; i++)
+		bytes += backup_point_image(join->chain.points[i], join->target)->sum.length;
+	return map->blocks > 4 * used && statvfs(join->chain.images[0], &room) == 0 &&
+	       (uint64_t)room.f_bavail * room.f_frsize > 2 * (bytes + used * BACKUP_CLUSTER);
+}
+
+static int prepare_in_place(const struct join *join, uint64_t *room_bytes, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf failure = { 0 };
+	int r = backup_absorb_prepare(&join->chain, join->n, join->target, join->progress,
+				      room_bytes, &failure);
+
+	return r < 0 ? explain(join, r, &failure, why) : 0;
+}
+
 static int join_in_place(const struct join *join, struct buf *why)
 {
 	const struct backup_chain *chain = &join->chain;
-	int r = backup_sums_check_top(chain, join->n - 1, join->progress, why);
+	int r = prepare_in_place(join, &(uint64_t){ 0 }, why);
 	_cleanup_(buf_free) struct buf failure = { 0 };
 	struct backup_sum sum;
 
 	if (r < 0)
 		return r;
-	r = backup_absorb(chain, join->n, join->target, join->progress, &sum, &failure);
-	for (size_t i = 1; lowest_disk(join)->heir && i < join->n; i++)
+	for (size_t i = 1; i < join->n; i++)
 		backup_mark_going(chain->points[i]);
+	r = backup_absorb(chain, join->n, join->target, join->progress, &sum, &failure);
 	if (r < 0)
 		return explain(join, r, &failure, why);
 	return switch_image(join, chain->images[join->n - 1], &sum,
@@ -226,32 +259,68 @@ static int refuse_if_absorbing(const struct join *join, struct buf *why)
 	return 0;
 }
 
-int backup_join_going(const struct backup_catalogue *catalogue, const struct backup_point *child,
-		      const char *target, size_t n, const struct backup_progress *progress,
-		      struct buf *why)
+/* Nothing is left to join if the chain is shorter than n afterwards. */
+static int join_begin(const struct backup_point *child, struct join *join, struct buf *why)
 {
-	_cleanup_(join_free) struct join join = { .n = n, target, progress };
-	int r = backup_chain_read(child, target, &join.chain, why);
+	int r = backup_chain_read(child, join->target, &join->chain, why);
 
-	if (r < 0 || join.chain.n < n)
+	if (r < 0 || join->chain.n < join->n)
 		return r;
-	r = refuse_if_absorbing(&join, why);
+	r = refuse_if_absorbing(join, why);
 	/* Known damage is not copied each night in vain; the file may have been mended, though. */
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		struct backup_file *file = backup_point_image(join.chain.points[i], target);
+	for (size_t i = 0; r == 0 && i < join->n; i++) {
+		const struct backup_point *point = join->chain.points[i];
+		struct backup_file *file = backup_point_image(point, join->target);
 
 		if (file->is_damaged)
-			r = backup_sums_check_file(join.chain.points[i], file->name, progress, why);
+			r = backup_sums_check_file(point, file->name, join->progress, why);
 		file->is_damaged = false;
 	}
-	if (r < 0)
+	return r;
+}
+
+/* Does what harms no point. Returns 1 if a join in place is left to do. room_bytes may be NULL. */
+static int copy_or_prepare(const struct backup_catalogue *catalogue,
+			   const struct backup_join_order *order, uint64_t *room_bytes,
+			   const struct backup_progress *progress, struct buf *why)
+{
+	_cleanup_(join_free) struct join join = { .n = order->n, order->target, progress };
+	int r = join_begin(order->child, &join, why);
+
+	if (r < 0 || join.chain.n < join.n)
 		return r;
-	return catalogue && may_reuse(catalogue, &join) ? join_in_place(&join, why)
-							: join_by_copy(&join, why);
+	if (!catalogue || !may_reuse(catalogue, &join) || is_worth_a_copy(&join))
+		return join_by_copy(&join, why);
+	return (room_bytes ? prepare_in_place(&join, room_bytes, why) : 0) ?: 1;
+}
+
+int backup_join_going(const struct backup_catalogue *catalogue,
+		      const struct backup_join_order *orders, size_t n,
+		      const struct backup_progress *progress, struct buf *why)
+{
+	_cleanup_(freep) bool *is_left = mem_new_array(bool, n);
+	uint64_t room_bytes = 0;
+	int r = 0;
+
+	for (size_t i = 0; r >= 0 && i < n; i++) {
+		r = copy_or_prepare(catalogue, &orders[i], n > 1 ? &room_bytes : NULL, progress,
+				    why);
+		is_left[i] = r > 0;
+	}
+	for (size_t i = 0; r >= 0 && i < n; i++) {
+		_cleanup_(join_free) struct join join = { .n = orders[i].n, orders[i].target,
+							  progress };
+
+		if (is_left[i] && (r = join_begin(orders[i].child, &join, why)) == 0 &&
+		    join.chain.n >= join.n)
+			r = join_in_place(&join, why);
+	}
+	return r;
 }
 
 int backup_join(const struct backup_point *child, const char *target, size_t n,
 		const struct backup_progress *progress, struct buf *why)
 {
-	return backup_join_going(NULL, child, target, n, progress, why);
+	return copy_or_prepare(NULL, &(struct backup_join_order){ child, target, n }, NULL,
+			       progress, why);
 }

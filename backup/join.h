@@ -16,13 +16,21 @@
 int backup_join(const struct backup_point *child, const char *target, size_t n,
 		const struct backup_progress *progress, struct buf *why);
 
+
+struct backup_join_order {
+	const struct backup_point *child;
+	const char *target;
+	size_t n;
+};
+
 /*
  * The same where the other n - 1 points are being removed, under the exclusive lock. Their lowest
- * image is reused if possible (absorb.h), and these points cannot be restored from then on.
+ * image is reused if possible (absorb.h), and these points cannot be restored from then on. So all
+ * their disks come in one call, which checks each before it changes any.
  */
-int backup_join_going(const struct backup_catalogue *catalogue, const struct backup_point *child,
-		      const char *target, size_t n, const struct backup_progress *progress,
-		      struct buf *why);
+int backup_join_going(const struct backup_catalogue *catalogue,
+		      const struct backup_join_order *orders, size_t n,
+		      const struct backup_progress *progress, struct buf *why);
 /* Finishes the interrupted joins that reuse images of this point. */
 int backup_join_finish(const struct backup_point *point, const struct backup_progress *progress,
 		       struct buf *why);

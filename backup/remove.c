@@ -86,25 +86,44 @@ int backup_refuse_if_needed(const struct backup_point *other, const char *name, 
 static int free_others(const struct backup_catalogue *catalogue, const struct backup_point *point,
 		       const struct backup_progress *progress, struct buf *why)
 {
-	int r = 0;
+	_cleanup_(freep) struct backup_join_order *orders = NULL;
+	size_t n = 0;
+	int r;
 
-	for (size_t i = 0; r == 0 && i < catalogue->n; i++) {
+	for (size_t i = 0; i < catalogue->n; i++) {
 		const struct backup_point *other = catalogue->points[i];
 
-		if (other == point)
-			continue;
-		for (size_t k = 0; r == 0 && k < other->n_disks; k++)
-			if (strcmp(other->disks[k].parent, point->name) == 0)
-				r = backup_join_going(catalogue, other, other->disks[k].target, 2,
-						      progress, why);
-		if (r == 0)
-			r = backup_refuse_if_needed(other, point->name, why);
+		for (size_t k = 0; other != point && k < other->n_disks; k++) {
+			const struct backup_disk *disk = &other->disks[k];
+
+			if (strcmp(disk->parent, point->name) != 0)
+				continue;
+			orders = mem_resize(orders, n + 1, sizeof(*orders));
+			orders[n++] = (struct backup_join_order){ other, disk->target, 2 };
+		}
+	}
+	r = backup_join_going(catalogue, orders, n, progress, why);
+	for (size_t i = 0; r == 0 && i < catalogue->n; i++) {
+		if (catalogue->points[i] != point)
+			r = backup_refuse_if_needed(catalogue->points[i], point->name, why);
 		backup_progress_step(progress, 0);
 	}
 	return r;
 }
 
 /* ---------------------------------------------------------------- removing */
+
+static bool has_given_an_image_away(const char *path)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	backup_point_open(path, &point, &why);
+	for (size_t i = 0; point && i < point->n_disks; i++)
+		if (point->disks[i].heir)
+			return true;
+	return false;
+}
 
 static int remove_point(const char *vm_path, const char *name,
 			const struct backup_progress *progress, struct buf *why)
@@ -113,6 +132,7 @@ static int remove_point(const char *vm_path, const char *name,
 	_cleanup_(freep) char *mark = NULL;
 	const struct backup_point *point;
 	int r = backup_catalogue_read(vm_path, &catalogue, why);
+	bool was_going;
 
 	if (r < 0)
 		return r;
@@ -123,6 +143,7 @@ static int remove_point(const char *vm_path, const char *name,
 		return backup_fail(why, -EBUSY,
 				   "%s is pinned: run clusterctl vm backup unpin first", name);
 	mark = mem_printf("%s/" BACKUP_REMOVING, point->path);
+	was_going = backup_is_going(point);
 	backup_mark_going(point);
 	r = free_others(&catalogue, point, progress, why);
 	if (r == -EBADMSG)
@@ -130,7 +151,8 @@ static int remove_point(const char *vm_path, const char *name,
 			   name);
 	if (r == 0 && (r = backup_discard(point->path, progress)) < 0)
 		backup_fail_at(why, r, point->path);
-	if (r < 0)
+	/* The mark also warns those who read the images by hand. */
+	if (r < 0 && !(was_going && r == -EINPROGRESS) && !has_given_an_image_away(point->path))
 		unlink(mark);
 	return r;
 }

@@ -11,6 +11,7 @@
 #include "agents/vm/device/tpm_copies.h"
 #include "agents/vm/snapshot_overlay.h"
 #include "backup/chain.h"
+#include "backup/damage.h"
 #include "backup/delta.h"
 #include "backup/draft.h"
 #include "backup/keys.h"
@@ -182,6 +183,7 @@ static const struct backup_disk *find_parent(struct drafting *drafting,
 		return NULL;
 	if (backup_chain_read(last, disk->target, &chain, &flaw) == 0 &&
 	    backup_disk_seems_good(last, disk->target) &&
+	    backup_damage_check_tables(last, disk->target, &drafting->work->alive, &flaw) == 0 &&
 	    (!backup_point_is_encrypted(last) || backup_chain_open(&chain, &inner, &flaw) == 0))
 		return chain.n < BACKUP_CHAIN_MAX ? before : NULL;
 	backup_work_remark(drafting->work,
@@ -320,7 +322,6 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 	const struct backup_point *draft = drafting->draft;
 	const struct backup_encryption *encryption =
 		backup_point_is_encrypted(draft) ? &draft->encryption : NULL;
-	_cleanup_(buf_free) struct buf ignored = { 0 };
 	struct backup_sum sum;
 	int r = frozen_disk_check(&plan->frozen, &drafting->why);
 
@@ -335,9 +336,6 @@ static int copy_disk(struct drafting *drafting, const struct backup_disk *disk,
 							   order->duty_percent,
 							   draft->has_block_sums, encryption },
 				    &sum, &drafting->why);
-	/* Damage in the inner image's tables would fail each backup that is built on it. */
-	if (r == -EIO && encryption && *disk->parent)
-		backup_sums_check(drafting->last, &drafting->work->alive, &ignored);
 	if (r == 0)
 		add_file(drafting->draft, strrchr(path, '/') + 1, &sum);
 	return r;

@@ -61,6 +61,8 @@ static int ask_for_record(struct peer_line *line, const char *uuid, const char *
 		json_object_del(disk, "next");
 		json_object_set_new(disk, "parent", json_string(""));
 	}
+	/* The point comes home, so its paths are this cluster's. */
+	json_object_del(record, "from");
 	if (peer_arrival_parse(record, uuid, ret) < 0)
 		return backup_fail(why, -EPROTO, "the vault's record of %s is not valid", name);
 	(*ret)->name = mem_strdup(name);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "backup/chain.h"
+#include "backup/damage.h"
 #include "backup/peer/arrival.h"
 #include "backup/peer/long_work.h"
 #include "backup/peer/serve_connection.h"
@@ -310,6 +311,10 @@ static int take_point(struct receipt *receipt, struct buf *why)
 	if (!disks_are_valid(receipt, point, &base))
 		return malformed(why, "list of disks");
 	r = peer_admit_one_more(receipt->vm_path, why);
+	for (size_t i = 0; r == 0 && base && i < point->n_disks; i++)
+		if (*point->disks[i].parent && *receipt->visit->site->encryption.key_id)
+			r = backup_damage_check_tables(base, point->disks[i].target,
+						       &receipt->visit->working, why);
 	if (r < 0)
 		return r;
 	adopt(receipt, point);

@@ -517,11 +517,12 @@ static int check_sums(struct attempt *attempt, struct buf *why)
 	_cleanup_(freep) char *what =
 		mem_printf("%s %s", point->name, attempt->base ? attempt->base->name : "");
 	_cleanup_(closep) int lock = -1;
-	int r;
+	int r = lock_points(attempt, &lock, why);
 
-	if (strcmp(what, attempt->all->checked) == 0)
-		return 0;
-	r = lock_points(attempt, &lock, why);
+	/* A removal since the last check may have changed the images while they were read. */
+	if (r == 0 && strcmp(what, attempt->all->checked) == 0)
+		return backup_chain_check(point, why)
+			       ?: attempt->base ? backup_chain_check(attempt->base, why) : 0;
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		r = backup_delta_check(point, base_of(attempt, i), point->disks[i].target,
 				       &attempt->working, why);

@@ -66,7 +66,9 @@ static bool welcome(struct peer_visit *visit)
 						      "clusterctl peer token here, then run the "
 						      "printed command on the peer"
 						    : "the vault does not accept this cluster: run "
-						      "clusterd-vault setup --accept there");
+						      "clusterd-vault setup --accept there or, "
+						      "after a rekey, see clusterctl cluster rekey "
+						      "--status");
 		json_object_set_new(answer, "stranger", json_true());
 	} else if (!atomic_compare_exchange_strong(&visit->seat->holder, &stranger,
 						   PEER_SEAT_PARTNER + i)) {

@@ -76,14 +76,24 @@ static int may_restore(const void *context, const struct peer_partner *partner, 
 				"clusterd-vault setup --allow-restore %s=8h", partner->name);
 }
 
-static void keep_house(const struct vault_settings *settings, struct vault_alarm *alarm)
+/*
+ * *last_ms is the time of the round before; 0: there was none. A jump of the clock that is too
+ * small to be distrusted is followed gradually, because it may exceed the whole retention.
+ */
+static void keep_house(const struct vault_settings *settings, struct vault_alarm *alarm,
+		       uint64_t *last_ms, uint64_t passed_ms)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	uint64_t now_ms = clock_wall_ms();
 
 	if (vault_clock_judge(settings->directory, now_ms, &why) == VAULT_CLOCK_TRUSTED) {
+		if (*last_ms && now_ms > *last_ms + 2 * passed_ms)
+			now_ms = *last_ms + 2 * passed_ms;
+		*last_ms = now_ms;
 		vault_clock_note(settings->directory, now_ms);
 		vault_expire(settings, now_ms);
+	} else {
+		*last_ms = 0;
 	}
 	vault_alarm_run(settings, alarm);
 }
@@ -99,8 +109,11 @@ static int start_expiring(const struct vault_settings *settings, int listener, s
 					     strerror(errno));
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	close(listener);
-	while (getppid() == parent) {
-		keep_house(settings, &alarm);
+	for (uint64_t last_ms = 0, round_ms = 0; getppid() == parent;) {
+		uint64_t passed_ms = clock_ms() - round_ms;
+
+		round_ms += passed_ms;
+		keep_house(settings, &alarm, &last_ms, passed_ms);
 		clock_sleep(EXPIRE_EVERY_MS);
 	}
 	_exit(0);

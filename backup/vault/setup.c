@@ -133,7 +133,7 @@ static const char *take_policy(struct vault_settings *settings, const char *opti
 			return "specify a time such as 36h or 8d";
 	} else if (strcmp(option, "--alarm") == 0) {
 		if (or_none && (value[0] != '/' || access(value, X_OK) < 0))
-			return "specify the absolute path of a program, or no";
+			return "specify the absolute path of an existing program, or no";
 		settings->alarm = or_none;
 	} else {
 		return "setup has no such option: see clusterd-vault --help";
@@ -152,7 +152,8 @@ static const char *take_option(struct setup *setup, const char *option, const ch
 	if (strcmp(option, "--room") == 0)
 		return limit_room(settings, value);
 	if (strcmp(option, "--forget") == 0)
-		return forget(settings, value) ? NULL : "the vault knows no cluster with that name";
+		return forget(settings, value) ? NULL : "the vault knows no cluster with that "
+							"name: see clusterd-vault show";
 	if (strcmp(option, "--directory") == 0) {
 		if (value[0] != '/')
 			return "specify an absolute path";

@@ -11,6 +11,7 @@
 
 #include "api/json_field.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_tpm.h"
@@ -271,6 +272,9 @@ static bool replace_disk(struct in_place *place, struct foreign *foreign, struct
 									      : "shared");
 		return false;
 	}
+	if (text_list_has(field_text(json_object_get(place->vm, "backup"), "skip"), target))
+		return refuse_edit("a disk of the restore point would replace one that is in "
+				   "backup_skip: choose the other disks with --disk", ret_error);
 	if (disk && domain_import_check_copy(foreign, target, format, &said) < 0)
 		return refuse_edit(buf_str(&said), ret_error);
 	if (!place_beside(place, file, target_then, field_text(disk, "source"), ret_error))

@@ -16,6 +16,7 @@
 #include "backup/file.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/report/change.h"
@@ -80,7 +81,9 @@ static bool disks_are_lost(const json_t *vm, struct ctl_error *ret_error)
 	json_array_foreach(recorded_disks(vm), i, disk) {
 		const char *left;
 
-		if (field_true(disk, "cdrom") || field_true(disk, "readonly"))
+		if (field_true(disk, "cdrom") || field_true(disk, "readonly") ||
+		    text_list_has(field_text(json_object_get(vm, "backup"), "skip"),
+				  field_text(disk, "target")))
 			continue;
 		left = image_left_of(disk);
 		if (!left)

@@ -90,6 +90,10 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 	json_object_set_new(row, "encrypted", json_boolean(backup_point_is_encrypted(point)));
 	json_object_set_new(row, "pinned", json_boolean(pin.is_pinned));
 	set_clean_text(row, "note", pin.note);
+	set_clean_text(row, "skipped", "");
+	for (size_t i = 0; i < point->n_settings; i++)
+		if (strcmp(point->settings[i].key, "backup_skip") == 0)
+			set_clean_text(row, "skipped", point->settings[i].value);
 	set_clean_text(row, "vm", vm->name);
 	set_clean_text(row, "uuid", vm->uuid);
 	set_clean_text(row, "store", vm->store);
@@ -120,11 +124,12 @@ static void row_of_point(struct table *table, const json_t *row, void *context)
 	table_cell(table, field_text(row, "vm"));
 	table_cell(table, field_text(row, "point"));
 	table_cell(table, is_read && at_ms <= now_ms ? text_format_ms(age, now_ms - at_ms) : "");
-	table_cellf(table, "%s%s%s%s%s", field_text(row, "kind"),
+	table_cellf(table, "%s%s%s%s%s%s%s", field_text(row, "kind"),
 		    field_true(row, "encrypted") ? ",encrypted" : "",
 		    field_true(row, "pinned") ? ",pinned" : "",
 		    field_true(row, "partial") ? ",partial" : "",
-		    field_true(row, "for_replica") ? ",replica" : "");
+		    field_true(row, "for_replica") ? ",replica" : "",
+		    *field_text(row, "skipped") ? ",without:" : "", field_text(row, "skipped"));
 	table_cell(table, is_read ? text_format_bytes(size,
 						      (uint64_t)field_number(row, "stored_bytes"))
 				  : "");

@@ -177,7 +177,7 @@ static bool choose_directory(struct ctl *ctl, struct fetching *fetching,
 static bool fetch(struct ctl *ctl, struct fetching *fetching, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *incoming = mem_printf("%s/.fetching", fetching->directory);
-	_cleanup_(store_watch_endp) struct store_watch *watch = NULL;
+	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int r = file_make_directories(incoming, 2, 0700, FILE_MODE_MASKED);
 	const json_t *row = fetching->row;

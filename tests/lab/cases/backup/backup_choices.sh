@@ -33,12 +33,23 @@ has "the list" 'pinned.*<b>before the upgrade</b>' "$(ctl vm backup list $name)"
 refused 1 'is pinned' ctl vm backup remove $name --all --yes
 equal "the points that are left" 2 "$(points 'len(d)')"
 
+note "damage in the heir's second disk leaves the first disk of the older point alone"
+done_ ctl vm backup unpin $name "${first#*/}"
+cp "$vault/$point/vdb.qcow2" "$scratch/heir"
+printf damage | dd of="$vault/$point/vdb.qcow2" bs=1k seek=100 conv=notrunc status=none
+refused 1 'is damaged.*is kept' ctl vm backup remove $name "${first#*/}" --yes
+done_ ctl vm backup verify $name "${first#*/}" --sums
+cp "$scratch/heir" "$vault/$point/vdb.qcow2"
+done_ ctl vm backup verify $name --sums
+done_ ctl vm backup pin $name "${first#*/}"
+
 note "a disk is left out"
 refused 1 'no writable disk' ctl vm set $name backup_skip=vdx
 refused 1 'every disk' ctl vm set $name backup_skip=vda,vdb
 done_ ctl vm set $name backup_skip=vdb
 back_up
 equal "the disks of the point" vda "$(points '" ".join(k["target"] for k in d[-1]["disks"])')"
+has "the list" without:vdb "$(ctl vm backup list $name)"
 done_ ctl vm stop $name --force
 image=$(disk_of $name vdb)
 for each in "$point" "$first"; do

@@ -85,6 +85,17 @@ typed=$(sed -n "/^    python3 -c/,/^$/{s/^    //; s/vda/vdb/g; s,/srv/,$scratch/
 done_ at_terminal "^Password: $=$passphrase" -- env -C "$vault/$point" sh -c "$typed"
 is_whole "$scratch/vdb.raw"
 
+note "the UEFI variables and the seed come back as they were"
+done_ ctl vm add small --memory 128M --disk shared:1M --firmware uefi --cloud-init user=someone
+done_ ctl vm stop small --force
+done_ ctl vm backup now small
+sums_of() { find "$lab_dir/shared/$1" -type f -not -name '*.qcow2' -not -name '.*' -exec sha256sum {} + | cut -c -64 | sort; }
+done_ ctl vm backup restore small --as twin
+sums=$(sums_of small)
+equal "these files" 2 "$(wc -l <<<"$sums")"
+equal "their sums" "$sums" "$(sums_of twin)"
+equal "the seed in the clear" "" "$(grep -rl someone "$vault" || true)"
+
 note "a second site encrypts by its own passphrase"
 done_ ctl replica remove $name
 done_ far ctl vm backup encrypt --secret-stdin <<<"passphrase=the words of the far site"

@@ -55,3 +55,10 @@ equal "how the disk was copied" compared "$(kind_in "$(last_point data)" vda)"
 done_ mount_point "$old"
 equal "the file" dearer "$(lab exec "$via" cat "$old/letter")"
 done_ ctl vm backup unmount "$old"
+
+note "an encrypted point"
+done_ ctl vm backup encrypt --secret-stdin <<<"passphrase=five words make a passphrase"
+done_ ctl vm backup now data
+done_ mount_point "$old"
+equal "the file" dearer "$(lab exec "$via" cat "$old/letter")"
+done_ ctl vm backup unmount "$old"

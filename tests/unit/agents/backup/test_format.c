@@ -370,6 +370,54 @@ static void test_forged_inner_image(void)
 	scene_end(&scene);
 }
 
+static void test_damaged_table_is_not_built_on(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_use_format_2(&scene, PASSPHRASE);
+	nights(&scene, 2);
+	/* This is an unused entry of the inner image's L1 table, so QEMU notices nothing. */
+	CU_ASSERT(shell("qemu-io -c 'write -P 1 250k 1' %s/vda.qcow2", scene.points[1]));
+	nights(&scene, 1);
+	CU_ASSERT_EQUAL(scene.reply->point->kind, WIRE__BACKUP_POINT__KIND__FULL);
+	CU_ASSERT(shell("grep -q damaged %s/backup.json", scene.points[1]));
+	scene_end(&scene);
+}
+
+static void test_cleared_image_shrinks(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene.order.keep = (char *)"1";
+	scene_use_format_2(&scene, NULL);
+	nights(&scene, 3);
+	CU_ASSERT(shell("qemu-io -c 'write 100M 40M' volume/vda"));
+	nights(&scene, 1);
+	CU_ASSERT(shell("qemu-io -c 'write -zu 100M 40M' volume/vda"));
+	nights(&scene, 2);
+	CU_ASSERT(shell("! find store -size +10M | grep ."));
+	scene_end(&scene);
+}
+
+static void test_salvage_skips_a_lost_image(void)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_use_format_2(&scene, NULL);
+	nights(&scene, 3);
+	CU_ASSERT(shell("rm %s/vda.qcow2", scene.points[2]));
+	point = point_of(&scene, 3);
+	backup_chain_read_rest(point, "vda", &chain);
+	CU_ASSERT_EQUAL(chain.n, 2);
+	CU_ASSERT_EQUAL(damage_of(&scene, 3), ~(uint64_t)(3 | 1 << 6 | 3 << 28));
+	scene_end(&scene);
+}
+
 UNIT_MAIN("agents/backup/format",
 	  { "chain-of-format-1-goes-on", test_chain_of_format_1_goes_on },
 	  { "each-crash-point", test_each_crash_point },
@@ -378,4 +426,7 @@ UNIT_MAIN("agents/backup/format",
 	  { "pinned", test_pinned },
 	  { "damage-gets-no-new-sum", test_damage_gets_no_new_sum },
 	  { "encrypted", test_encrypted },
-	  { "forged-inner-image", test_forged_inner_image })
+	  { "forged-inner-image", test_forged_inner_image },
+	  { "damaged-table-is-not-built-on", test_damaged_table_is_not_built_on },
+	  { "cleared-image-shrinks", test_cleared_image_shrinks },
+	  { "salvage-skips-a-lost-image", test_salvage_skips_a_lost_image })
