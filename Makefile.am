@@ -95,6 +95,7 @@ include clusterd/local.mk
 include agents/local.mk
 include clusterctl/local.mk
 include backup/vault/local.mk
+include agents/keys/local.mk
 include agents/notify/local.mk
 include frontends/metrics/local.mk
 include frontends/screen/local.mk

@@ -40,9 +40,11 @@ CLUSTERD_LIBRARY([JANSSON],   [jansson >= 2.12],    [libjansson-dev])
 CLUSTERD_LIBRARY([INIH],      [inih],               [libinih-dev])
 CLUSTERD_LIBRARY([SYSTEMD],   [libsystemd],         [libsystemd-dev])
 CLUSTERD_LIBRARY([LIBVIRT],   [libvirt-qemu >= 8.2], [libvirt-dev])
+CLUSTERD_LIBRARY([VIRTADMIN], [libvirt-admin],      [libvirt-dev])
 CLUSTERD_LIBRARY([LIBXML],    [libxml-2.0],         [libxml2-dev])
 CLUSTERD_LIBRARY([GNUTLS],    [gnutls],             [libgnutls28-dev])
 CLUSTERD_LIBRARY([NETTLE],    [nettle],             [nettle-dev])
+CLUSTERD_LIBRARY([HOGWEED],   [hogweed],            [nettle-dev])
 # GnuTLS is built on Nettle. Only that gives the state of an unfinished checksum (backup/sum_mark.h).
 GNUTLS_LIBS="$GNUTLS_LIBS $NETTLE_LIBS"
 CLUSTERD_LIBRARY([ISCSI],     [libiscsi],           [libiscsi-dev])

@@ -14,12 +14,15 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/restore_salvage.c \
 	%D%/backup/unlock.c \
 	%D%/backup/unlock.h \
+	%D%/cmd/cluster_rekey.c \
+	%D%/cmd/cluster_rekey.h \
 	%D%/cmd/key.c \
 	%D%/cmd/load_history.c \
 	%D%/cmd/maintain.c \
 	%D%/cmd/maintain_start.c \
 	%D%/cmd/relay.c \
 	%D%/cmd/session.c \
+	%D%/cmd/site/peer.h \
 	%D%/cmd/vm_backup_encrypt.c \
 	%D%/cmd/vm_backup_pin.c \
 	%D%/cmd/vm_screen.c \

@@ -15,6 +15,7 @@
 #include "clusterd/runtime.h"
 #include "clusterd/secrets.h"
 #include "clusterd/store/load.h"
+#include "file/secret_key.h"
 #include "process/clock.h"
 
 enum { TIME_SIZE = 40, WHY_SIZE = 600 };
@@ -255,6 +256,11 @@ static bool is_opened(const struct secrets *seal, const Wire__Fence *fence)
 	return true;
 }
 
+static bool is_any(const char *path, void *context)
+{
+	return true;
+}
+
 void force_new_cluster_tell_key(const struct forcing *forcing, const char *path, FILE *out)
 {
 	const struct state *state = core_state(forcing->core);
@@ -265,6 +271,9 @@ void force_new_cluster_tell_key(const struct forcing *forcing, const char *path,
 	snprintf(why, sizeof(why), "The key file %s belongs to another cluster, or was recreated: "
 		 "replace it with the correct one", path);
 	secrets_load(path, &seal, why, sizeof(why));
+	if (secret_key_try_others(path, is_any, NULL))
+		fputs("If these records are from before the last cluster rekey had finished, run\n"
+		      "clusterctl cluster rekey again afterwards.\n\n", out);
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
 

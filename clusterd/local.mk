@@ -21,6 +21,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/client_verbs.c \
 	%D%/control/command/channel.c \
 	%D%/control/command/maintain.c \
+	%D%/control/command/rekey.c \
 	%D%/control/feed.c \
 	%D%/control/feed.h \
 	%D%/control/helpers.c \
@@ -35,6 +36,9 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/overview.h \
 	%D%/control/read_balance.c \
 	%D%/control/read_maintenance.c \
+	%D%/control/read_rekey.c \
+	%D%/control/key_faults.c \
+	%D%/control/key_faults.h \
 	%D%/control/read_outside.c \
 	%D%/control/read_private.h \
 	%D%/control/tally.c \

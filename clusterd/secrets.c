@@ -14,12 +14,14 @@
 
 #include "base/mem.h"
 #include "file/file.h"
+#include "file/secret_key.h"
 
 enum { VERSION = 1, NONCE_SIZE = 12, TAG_SIZE = 16 };
 _Static_assert(SEAL_OVERHEAD == 1 + NONCE_SIZE + TAG_SIZE, "layout");
 
 struct secrets {
 	gnutls_aead_cipher_hd_t cipher;
+	char *path;
 };
 
 /* ---------------------------------------------------------------- key file */
@@ -94,6 +96,7 @@ int secrets_load(const char *path, struct secrets **ret, char *ret_why, size_t s
 		free(seal);
 		return -ENOSYS;
 	}
+	seal->path = mem_strdup(path);
 	*ret = seal;
 	return 0;
 }
@@ -103,6 +106,7 @@ void secrets_free(struct secrets *seal)
 	if (!seal)
 		return;
 	gnutls_aead_cipher_deinit(seal->cipher);
+	free(seal->path);
 	free(seal);
 }
 
@@ -148,8 +152,8 @@ int secrets_close(const struct secrets *seal, const char *name, const void *clea
 	return 0;
 }
 
-int secrets_open(const struct secrets *seal, const char *name, const void *sealed,
-		 size_t sealed_size, uint8_t **ret_clear, size_t *ret_size)
+static int open_by(gnutls_aead_cipher_hd_t cipher, const char *name, const void *sealed,
+		   size_t sealed_size, uint8_t **ret_clear, size_t *ret_size)
 {
 	const uint8_t *from = sealed;
 	size_t size = sealed_size - SEAL_OVERHEAD, room = size;
@@ -158,7 +162,7 @@ int secrets_open(const struct secrets *seal, const char *name, const void *seale
 	if (sealed_size < SEAL_OVERHEAD || size > SEAL_CLEAR_MAX || from[0] != VERSION)
 		return -EBADMSG;
 	clear = mem_array(size + 1, 1);
-	if (gnutls_aead_cipher_decrypt(seal->cipher, from + 1, NONCE_SIZE, name, strlen(name),
+	if (gnutls_aead_cipher_decrypt(cipher, from + 1, NONCE_SIZE, name, strlen(name),
 				       TAG_SIZE, from + 1 + NONCE_SIZE, size + TAG_SIZE, clear,
 				       &room) < 0 || room != size) {
 		secrets_wipe(clear, size);
@@ -167,6 +171,48 @@ int secrets_open(const struct secrets *seal, const char *name, const void *seale
 	*ret_clear = clear;
 	*ret_size = size;
 	return 0;
+}
+
+struct opening {
+	const char *name;
+	const void *sealed;
+	size_t sealed_size;
+	uint8_t **ret_clear;
+	size_t *ret_size;
+};
+
+static bool key_opens(const char *path, void *context)
+{
+	_cleanup_(secrets_freep) struct secrets *other = NULL;
+	const struct opening *it = context;
+	char why[256];
+
+	return secrets_load(path, &other, why, sizeof(why)) == 0 &&
+	       open_by(other->cipher, it->name, it->sealed, it->sealed_size, it->ret_clear,
+		       it->ret_size) == 0;
+}
+
+int secrets_open(const struct secrets *seal, const char *name, const void *sealed,
+		 size_t sealed_size, uint8_t **ret_clear, size_t *ret_size)
+{
+	struct opening opening = { name, sealed, sealed_size, ret_clear, ret_size };
+	int error = open_by(seal->cipher, name, sealed, sealed_size, ret_clear, ret_size);
+
+	return error && !secret_key_try_others(seal->path, key_opens, &opening) ? error : 0;
+}
+
+int secrets_reseal(const struct secrets *seal, const char *name, const void *sealed,
+		   size_t sealed_size, struct buf *out)
+{
+	uint8_t *clear = NULL;
+	size_t size = 0;
+	int error = open_by(seal->cipher, name, sealed, sealed_size, &clear, &size);
+
+	if (error)
+		error = secrets_open(seal, name, sealed, sealed_size, &clear, &size)
+				?: secrets_close(seal, name, clear, size, out);
+	secrets_wipe(clear, size);
+	return error == -EBADMSG ? 0 : error;
 }
 
 void secrets_wipe(uint8_t *clear, size_t size)

@@ -53,6 +53,13 @@ int secrets_close(const struct secrets *seal, const char *name, const void *clea
 int secrets_open(const struct secrets *seal, const char *name, const void *sealed,
 		 size_t sealed_size, uint8_t **ret_clear, size_t *ret_size);
 
+/*
+ * During a rekey (file/secret_key.h): appends the secret under the present key, if only the other
+ * key opens it. Otherwise it appends nothing.
+ */
+int secrets_reseal(const struct secrets *seal, const char *name, const void *sealed,
+		   size_t sealed_size, struct buf *out);
+
 /* Overwrites and frees. NULL is fine. */
 void secrets_wipe(uint8_t *clear, size_t size);
 

@@ -8,8 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agents/notify/daemon.h"
 #include "agents/notify/deliver.h"
+#include "api/daemon_link.h"
 #include "api/json_field.h"
 #include "wire/utf8.h"
 

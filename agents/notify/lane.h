@@ -8,8 +8,8 @@
 
 #include <stdint.h>
 
-#include "agents/notify/daemon.h"
 #include "agents/notify/job.h"
+#include "api/daemon_link.h"
 
 struct lane {
 	json_t *channel; /* as last seen; NULL: the lane is free */

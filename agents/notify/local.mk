@@ -3,8 +3,6 @@
 
 noinst_LIBRARIES += %D%/libnotify.a
 %C%_libnotify_a_SOURCES = \
-	%D%/daemon.c \
-	%D%/daemon.h \
 	%D%/decide.c \
 	%D%/decide.h \
 	%D%/deliver.c \

@@ -3,15 +3,14 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 
+#include "backup/file.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "file/file.h"
 #include "file/secret_key.h"
 
 enum { NONCE_BYTES = 12, TAG_BYTES = 16 };
@@ -179,23 +178,26 @@ int seal_unwrap(const char *text, const struct buf *secret_key, struct seal *ret
 	return 0;
 }
 
-static int unwrap_by(const char *text, const char *path, struct seal *ret)
-{
-	_cleanup_(closep) int fd = open(path, O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
-	_cleanup_(seal_wipe_buf) struct buf key = { 0 };
+struct unwrapping {
+	const char *text;
+	struct seal *ret;
+};
 
-	if (fd < 0 || read(fd, buf_reserve(&key, SEAL_KEY_BYTES), SEAL_KEY_BYTES) != SEAL_KEY_BYTES)
-		return -EKEYREJECTED;
-	key.len = SEAL_KEY_BYTES;
-	return seal_unwrap(text, &key, ret);
+static bool key_unwraps(const char *path, void *context)
+{
+	_cleanup_(seal_wipe_buf) struct buf key = { 0 };
+	const struct unwrapping *it = context;
+
+	return backup_file_read(path, SECRET_KEY_BYTES, &key) == 0 &&
+	       seal_unwrap(it->text, &key, it->ret) == 0;
 }
 
 int seal_unwrap_by_file(const char *text, const char *key_file, struct seal *ret)
 {
-	_cleanup_(freep) char *other = mem_printf("%s" SECRET_KEY_OTHER_ENDING, key_file);
+	_cleanup_(freep) char *resolved = realpath(key_file, NULL);
+	struct unwrapping it = { text, ret };
 
-	/* The two files may change places between the first two reads. */
-	if (unwrap_by(text, key_file, ret) == 0 || unwrap_by(text, other, ret) == 0)
+	if (resolved && key_unwraps(resolved, &it))
 		return 0;
-	return unwrap_by(text, key_file, ret);
+	return secret_key_try_others(key_file, key_unwraps, &it) ? 0 : -EKEYREJECTED;
 }

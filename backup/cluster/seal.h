@@ -45,7 +45,7 @@ int seal_open(const struct seal *seal, const struct buf *label, const uint8_t *s
 int seal_wrap(const struct seal *seal, const struct buf *secret_key, char **ret);
 /* -EKEYREJECTED: the secret key is another one. */
 int seal_unwrap(const char *text, const struct buf *secret_key, struct seal *ret);
-/* The same with the secret key in a file, or its partner during a rekey (file/secret_key.h). */
+/* The same with the secret key in a file, or with both during a rekey (file/secret_key.h). */
 int seal_unwrap_by_file(const char *text, const char *key_file, struct seal *ret);
 
 /* Bytes as hexadecimal digits, for the caller to free; and back, appended. -EINVAL. */

@@ -19,6 +19,7 @@
 #include "clusterctl/report/show.h"
 #include "conf/conf.h"
 #include "file/file.h"
+#include "file/secret_key.h"
 
 struct campaign {
 	struct ctl *ctl;
@@ -188,6 +189,14 @@ static uint64_t newest_ms(const struct stored_vms *stored, const char *uuid)
 
 enum sender { SENDER_UNKNOWN, SENDER_SELF, SENDER_OTHER };
 
+static bool gives_identity(const char *key_file, void *key)
+{
+	_cleanup_(peer_identity_wipe) struct peer_identity identity = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	return peer_identity_load(key_file, &identity, &why) == 0 && strcmp(identity.key, key) == 0;
+}
+
 /* A vault names the sender of every VM. A new cluster has not the key that has sent its own. */
 static enum sender sender_of(const struct campaign *campaign, const struct stored_vm *vm)
 {
@@ -207,6 +216,8 @@ static enum sender sender_of(const struct campaign *campaign, const struct store
 	conf_of_node(&conf, ignored);
 	if (!campaign->records_ms || peer_identity_load(conf.secret_key, &own, &why) < 0)
 		return SENDER_UNKNOWN;
+	if (secret_key_try_others(conf.secret_key, gives_identity, sender.key))
+		return SENDER_SELF;
 	return strcmp(own.key, sender.key) == 0 ? SENDER_SELF : SENDER_OTHER;
 }
 

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/confirm.h"
+#include "clusterctl/cmd/cluster_rekey.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/join/libvirt_units.h"
 #include "clusterctl/join/local_addresses.h"
@@ -25,6 +26,7 @@ struct rebuilding {
 	struct archive archive;
 	struct archive_contents contents;
 	json_t *wanted;
+	json_t *steps; /* that are left after new keys */
 };
 
 static void rebuilding_free(struct rebuilding *rebuilding)
@@ -34,6 +36,7 @@ static void rebuilding_free(struct rebuilding *rebuilding)
 	archive_free(&rebuilding->archive);
 	archive_contents_free(&rebuilding->contents);
 	json_decref(rebuilding->wanted);
+	json_decref(rebuilding->steps);
 }
 
 static const json_t *old_nodes(const struct rebuilding *rebuilding)
@@ -77,6 +80,8 @@ static bool prepare(struct rebuilding *rebuilding, struct ctl_error *ret_error)
 		return false;
 	rebuilding->setup.wanted = rebuilding->wanted = rebuild_wanted(
 		&rebuilding->archive, &rebuilding->contents, node, steal_ptr(links));
+	if (cli_has(call, "new-keys"))
+		json_object_set_new(rebuilding->wanted, "new_keys", json_true());
 	if (!setup_look(&rebuilding->setup, ret_error))
 		return false;
 	text_copy(rebuilding->setup.cluster, sizeof(rebuilding->setup.cluster),
@@ -131,6 +136,36 @@ static bool is_confirmed(const struct rebuilding *rebuilding)
 			   "off", cluster);
 }
 
+/* The backup may be from an older version. Its other nodes have no servers that could object. */
+static bool raise_level(const struct rebuilding *rebuilding, struct ctl_error *ret_error)
+{
+	enum { LEVEL_OF_REKEY = 3 };
+	json_auto_t *vacant = json_array(), *verdict = NULL;
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(old_nodes(rebuilding), i, node)
+		if (!field_is(node, "name", field_text(rebuilding->wanted, "node")))
+			json_array_append(vacant, json_object_get(node, "name"));
+	return ctl_change(rebuilding->ctl,
+			  json_pack("{s:s,s:{s:{s:i,s:O}}}", "do", "command", "command",
+				    "feature_raise", "level", LEVEL_OF_REKEY, "leave_behind",
+				    vacant),
+			  &verdict, ret_error);
+}
+
+static bool replace_keys(struct rebuilding *rebuilding, struct ctl_error *ret_error)
+{
+	if (!field_true(rebuilding->wanted, "new_keys")) {
+		ctl_say("Warning: the cluster has its old keys. If anyone else may have them, run "
+			"clusterctl cluster rekey now.");
+		return true;
+	}
+	ctl_say("replacing the keys; if this does not finish, run clusterctl cluster rekey");
+	return raise_level(rebuilding, ret_error) &&
+	       rekey_run(rebuilding->ctl, &rebuilding->steps, ret_error);
+}
+
 static void say_next_steps(const struct rebuilding *rebuilding)
 {
 	const char *self = field_text(rebuilding->wanted, "node");
@@ -153,11 +188,11 @@ static int print_wanted(const struct rebuilding *rebuilding)
 {
 	if (!rebuilding->ctl->json)
 		return EXIT_OK;
-	return ctl_print_json(json_pack("{s:s,s:s,s:s,s:O,s:O}", "cluster",
+	return ctl_print_json(json_pack("{s:s,s:s,s:s,s:O,s:O,s:O*}", "cluster",
 					rebuilding->setup.cluster, "file", rebuilding->archive.path,
 					"node", field_text(rebuilding->wanted, "node"), "links",
 					json_object_get(rebuilding->wanted, "links"), "old_nodes",
-					old_nodes(rebuilding)));
+					old_nodes(rebuilding), "steps", rebuilding->steps));
 }
 
 int cmd_cluster_restore(struct ctl *ctl, const struct cli_call *call)
@@ -189,6 +224,8 @@ int cmd_cluster_restore(struct ctl *ctl, const struct cli_call *call)
 		if (!setup_start(setup, &error) || !setup_finish(setup, &error))
 			return ctl_fail(ctl, &error);
 	}
+	if (!replace_keys(&rebuilding, &error))
+		return ctl_fail(ctl, &error);
 	say_next_steps(&rebuilding);
 	return print_wanted(&rebuilding);
 }

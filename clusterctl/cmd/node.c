@@ -290,6 +290,17 @@ static void lines_of_hardware(struct table *table, const json_t *node)
 	show_line(table, "ignore_hardware", ignored);
 }
 
+static void lines_of_certificates(struct table *table, const json_t *node)
+{
+	char time[SHOW_TIME_SIZE];
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(node, "certificates"), i, one)
+		show_linef(table, "certificate", "%s, valid until %s", field_text(one, "name"),
+			   show_time(time, field_number(one, "until_ms")));
+}
+
 /* For a cluster with a migration network. */
 static void line_of_migration(struct table *table, const json_t *node)
 {
@@ -318,6 +329,7 @@ static void print_node(struct ctl *ctl, const json_t *node, const json_t *fences
 	line_of_migration(table, node);
 	line_of_ring(table, node);
 	lines_of_hardware(table, node);
+	lines_of_certificates(table, node);
 	show_line(table, "failure_domain", field_text(node, "failure_domain"));
 	show_line(table, "placement", field_true(node, "drained") ? "no"
 				      : is_quarantined(node)	  ? "no, in quarantine"
@@ -433,6 +445,12 @@ int cmd_node_add(struct ctl *ctl, const struct cli_call *call)
 int cmd_node_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is removed" };
+	int exit = change_command(ctl, "node_remove", json_pack("{s:s}", "name", change.name),
+				  &change);
 
-	return change_command(ctl, "node_remove", json_pack("{s:s}", "name", change.name), &change);
+	if (exit == EXIT_OK && !ctl->json)
+		ctl_say("A removed server keeps its keys, which give it control of all nodes. "
+			"Unless you have already locked it out, disconnect it, and run clusterctl "
+			"cluster rekey.");
+	return exit;
 }

@@ -19,7 +19,7 @@ static const char *same_key(const json_t *record, const struct buf *secret_key,
 	const char *last = json_string_value(json_array_get(keys, json_array_size(keys) - 1));
 	_cleanup_(seal_wipe) struct seal old = { 0 }, new = { 0 };
 
-	if (!last || seal_unwrap(last, secret_key, &old) < 0)
+	if (!last || field_true(record, "exposed") || seal_unwrap(last, secret_key, &old) < 0)
 		return NULL;
 	new = old;
 	return seal_derive(&new, passphrase) == 0 && memcmp(new.key, old.key, sizeof(old.key)) == 0
@@ -73,6 +73,7 @@ int cmd_vm_backup_encrypt(struct ctl *ctl, const struct cli_call *call)
 				      &change);
 	ctl_say("If you lose the passphrase, the backups are lost together with the cluster: "
 		"nobody can recover it. Keep it in a safe place off-site.");
+	ctl_say("The VMs' names, settings, tags and notes are not encrypted.");
 	name_other_sites(ctl);
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);

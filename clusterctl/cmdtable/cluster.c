@@ -245,6 +245,7 @@ static const struct cli_command commands[] = {
 			  "node with this machine's host name, or else the first node)" },
 			READ_PASSPHRASE,
 			{ "yes", "CLUSTER-is-off", "do not ask whether all old servers are off" },
+			{ "new-keys", NULL, "replace all keys, as is necessary after a break-in" },
 			{ "addresses-reused", NULL,
 			  "confirm that other machines now use the addresses of old nodes" },
 			ONLY_PLAN,
@@ -257,6 +258,23 @@ static const struct cli_command commands[] = {
 			"backup restore --all. Other machines join with --replace. If the command "
 			"is interrupted, run it again.",
 		.example = "  clusterctl cluster restore /mnt/store --link 10.0.0.1",
+	},
+	{
+		.words = "cluster rekey",
+		.options = {
+			{ "status", NULL, "only show the last rekey, and the steps after it" },
+			ONLY_PLAN,
+			NO_QUESTION,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_cluster_rekey,
+		.brief = "replace the cluster's keys and certificates",
+		.help = "Replaces the CAs, the nodes' certificates, Corosync's key and the key of "
+			"the stored secrets while the VMs run. This locks out removed and stolen "
+			"servers. All nodes must be up or declared gone. The cluster finishes the "
+			"replacement even if the command is interrupted. The output lists the "
+			"tokens and passwords that you must change yourself.",
+		.example = "  clusterctl cluster rekey",
 	},
 	{
 		.words = "cluster stop",

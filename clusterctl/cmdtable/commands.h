@@ -11,7 +11,7 @@ typedef int command_fn(struct ctl *ctl, const struct cli_call *call);
 
 command_fn cmd_status, cmd_validate;
 command_fn cmd_validate_guests, cmd_validate_guests_status, cmd_validate_guests_stop;
-command_fn cmd_backup;
+command_fn cmd_backup, cmd_cluster_rekey;
 command_fn cmd_cluster_backup_enable, cmd_cluster_backup_disable, cmd_cluster_backup_now;
 command_fn cmd_cluster_backup_list, cmd_cluster_backup_unpack, cmd_cluster_restore;
 command_fn cmd_create, cmd_token, cmd_join;

@@ -205,10 +205,10 @@ static const struct cli_command commands[] = {
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_backup_encrypt,
-		.brief = "encrypt the backups of all VMs, or change the passphrase",
+		.brief = "encrypt all VM backups, or change the passphrase",
 		.help = "Asks twice for a passphrase, and encrypts all new restore points with it, "
-			"in the backup stores and in vaults. This cluster can restore them without "
-			"the passphrase; nothing else can. Earlier restore points are not changed.",
+			"in the backup stores and in vaults. A restore needs the passphrase, "
+			"except in this cluster. Earlier restore points are not changed.",
 		.example = "  clusterctl vm backup encrypt",
 	},
 };

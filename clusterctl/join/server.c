@@ -2,6 +2,7 @@
 #include "clusterctl/join/server.h"
 
 #include "api/json_field.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/join/listener.h"
@@ -36,6 +37,7 @@ enum {
 };
 
 struct join_server {
+	uint64_t key_digest; /* of the secret key when the token was made */
 	struct ctl *ctl;
 	const char *root;
 	const struct conf *conf;
@@ -121,12 +123,21 @@ static bool open_listener(struct join_server *server, struct ctl_error *ret_erro
 	return !error;
 }
 
+static uint64_t digest_of_key(const struct join_server *server)
+{
+	_cleanup_(freep) char *path = mem_printf("%s%s", server->root, server->conf->secret_key);
+	_cleanup_(certificate_wipe) struct buf key = { 0 };
+
+	return files_read(path, &key) < 0 ? 0 : digest_bytes(key.data, key.len);
+}
+
 bool join_server_open(struct ctl *ctl, const char *root, const struct conf *conf,
 		      struct join_server **ret, struct ctl_error *ret_error)
 {
 	struct join_server *server = mem_new(struct join_server);
 
 	*server = (struct join_server){ .ctl = ctl, .root = root, .conf = conf, .fd = -1 };
+	server->key_digest = digest_of_key(server);
 	if (find_port(server, ret_error) && make_token(server, ret_error) &&
 	    open_listener(server, ret_error)) {
 		*ret = server;
@@ -246,6 +257,9 @@ static bool session_gather_files(struct session *session, struct buf files[FILES
 			 kept[i].path, strerror(-error));
 		return false;
 	}
+	if (session->server->key_digest != digest_of_key(session->server))
+		return session_refuse(session, "the cluster's keys were replaced after this token "
+					       "was created: get a new one with clusterctl token");
 	return session_sign_request(session, &files[WIRE__JOIN_FILE__KIND__CA],
 				    &files[WIRE__JOIN_FILE__KIND__CA_KEY],
 				    &files[WIRE__JOIN_FILE__KIND__CERTIFICATE]);

@@ -220,6 +220,8 @@ static char *command_of(const json_t *wanted)
 		buf_printf(&text, " --link %s", json_string_value(link));
 	if (creates)
 		buf_printf(&text, " --profile %s", field_text(wanted, "profile"));
+	if (field_true(wanted, "new_keys"))
+		buf_append_str(&text, " --new-keys");
 	if (*field_text(wanted, "network"))
 		buf_printf(&text, " --migration-network %s", field_text(wanted, "network"));
 	return buf_steal_str(&text);

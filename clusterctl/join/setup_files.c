@@ -11,7 +11,6 @@
 #include "join/driver/files.h"
 
 #include <errno.h>
-#include <pwd.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -130,15 +129,14 @@ bool setup_certify(const struct setup *setup, const struct buf *ca, const struct
 		.name = field_text(setup->wanted, "node"),
 		.addresses = addresses,
 	};
-	_cleanup_(buf_free) struct buf request = { 0 }, why = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
 
 	for (; subject.addresses_n < ARRAY_SIZE(addresses) &&
 	       subject.addresses_n < json_array_size(links);
 	     subject.addresses_n++)
 		addresses[subject.addresses_n] =
 			json_string_value(json_array_get(links, subject.addresses_n));
-	if (certificate_ask(subject.name, key, &request, &why) == 0 &&
-	    certificate_sign(ca, ca_key, request.data, request.len, &subject, ret, &why) == 0)
+	if (certificate_for_key(ca, ca_key, key, &subject, ret, &why) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "failed", "%s", buf_str(&why));
 	return false;
@@ -158,23 +156,10 @@ bool setup_certify_qemu(const struct setup *setup, struct setup_files *files,
 
 /* ---- writing ---- */
 
-static uid_t owner_of_qemu(void)
-{
-	static const char *const names[] = { "libvirt-qemu", "qemu" };
-
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-		const struct passwd *user = getpwnam(names[i]);
-
-		if (user)
-			return user->pw_uid;
-	}
-	return (uid_t)-1;
-}
-
 static bool write_setup_files(const struct setup *setup, const struct setup_files *files,
 			      struct ctl_error *ret_error)
 {
-	const uid_t qemu = owner_of_qemu();
+	const uid_t qemu = files_owner_of_qemu();
 
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
 		const struct buf *body = body_of(&table[i], files);

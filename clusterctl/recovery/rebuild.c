@@ -76,8 +76,11 @@ static bool install_files(struct setup *setup, const json_t *kept, struct ctl_er
 	_cleanup_(setup_files_free) struct setup_files files = { 0 };
 
 	keys_take(kept, KEYS_SECRET, &files.secret_key);
-	take_ca(kept, KEYS_CA, KEYS_CA_KEY, &files.ca, &files.ca_key);
-	take_ca(kept, KEYS_QEMU_CA, KEYS_QEMU_CA_KEY, &files.qemu_ca, &files.qemu_ca_key);
+	/* libvirtd must not obey the old CA even until the rekey. */
+	if (!field_true(setup->wanted, "new_keys")) {
+		take_ca(kept, KEYS_CA, KEYS_CA_KEY, &files.ca, &files.ca_key);
+		take_ca(kept, KEYS_QEMU_CA, KEYS_QEMU_CA_KEY, &files.qemu_ca, &files.qemu_ca_key);
+	}
 	return first_node_install(setup, (uint32_t)field_number(setup->wanted, "id"), &files,
 				  ret_error) &&
 	       offer_conf(kept, ret_error);

@@ -5,15 +5,20 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/program.h"
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
+#include "join/pki.h"
+#include "process/clock.h"
 
 enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8 };
+enum { KEYS_LOOK_MS = 5000, KEYS_AGAIN_MS = 3600 * 1000 };
 
 struct helpers {
 	const struct runtime *runtime;
@@ -22,6 +27,14 @@ struct helpers {
 	struct agent_process *sessions[HELPERS_SESSIONS_MAX], *notifier, *systemctl;
 	bool wants_notifier, wants_maintainer;
 	struct runtime_timer restart, remind;
+
+	struct {
+		struct agent_process *agent;
+		struct runtime_timer look;
+		const char *secret_key; /* NULL: nothing is tended yet */
+		uint64_t files, started_ms;
+		bool is_rekeying;
+	} keys;
 };
 
 struct helpers *helpers_new(const struct runtime *runtime, const char *agent_dir,
@@ -43,6 +56,8 @@ void helpers_free(struct helpers *helpers)
 	agent_process_leave(helpers->notifier);
 	runtime_timer_stop(helpers->runtime, &helpers->remind);
 	agent_process_leave(helpers->systemctl);
+	runtime_timer_stop(helpers->runtime, &helpers->keys.look);
+	agent_process_leave(helpers->keys.agent);
 	free(helpers->clusterctl);
 	free(helpers);
 }
@@ -158,4 +173,60 @@ void helpers_want_maintainer(struct helpers *helpers, bool is_wanted)
 		return;
 	helpers->wants_maintainer = is_wanted;
 	runtime_timer_arm(helpers->runtime, &helpers->remind, 0, start_maintainer, helpers);
+}
+
+static uint64_t stamp_of(const char *path)
+{
+	struct stat st;
+
+	if (stat(path, &st) < 0)
+		return 0;
+	return digest_bytes((const uint64_t[]){ st.st_ino, (uint64_t)st.st_ctim.tv_sec,
+						(uint64_t)st.st_ctim.tv_nsec },
+			    3 * sizeof(uint64_t));
+}
+
+/* 0: there are none. */
+static uint64_t stamp_of_certificates(void)
+{
+	uint64_t stamp = stamp_of(PKI_GATE_CERTIFICATE);
+
+	for (const struct pki *pki = pkis; pki < pkis + PKI_KINDS; pki++)
+		stamp += stamp_of(pki->ca) + stamp_of(pki->certificates[0]) +
+			 stamp_of(pki->certificates[1]);
+	return stamp;
+}
+
+static void look_at_keys(void *context)
+{
+	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	uint64_t files = stamp_of_certificates();
+	struct helpers *helpers = context;
+
+	runtime_timer_fired(&helpers->keys.look);
+	runtime_timer_arm(helpers->runtime, &helpers->keys.look, KEYS_LOOK_MS, look_at_keys,
+			  helpers);
+	if (helpers->keys.agent ||
+	    !(helpers->keys.is_rekeying || stamp_of(PKI_REKEY_FILE) ||
+	      files != helpers->keys.files ||
+	      (files && clock_ms() > helpers->keys.started_ms + KEYS_AGAIN_MS)))
+		return;
+	helpers->keys.files = files;
+	helpers->keys.started_ms = clock_ms();
+	argv_addf(&argv, "%s/clusterd-agent-keys", helpers->agent_dir);
+	argv_add_all(&argv, helpers->socket, helpers->keys.secret_key, NULL);
+	if (agent_process_spawn(helpers->runtime, &argv, &ops, &helpers->keys.agent,
+				&helpers->keys.agent))
+		log_warning("agent kind=keys not started");
+}
+
+void helpers_tend_keys(struct helpers *helpers, const char *secret_key, bool is_rekeying)
+{
+	if (!helpers || !secret_key ||
+	    (helpers->keys.secret_key && helpers->keys.is_rekeying == is_rekeying))
+		return;
+	helpers->keys.secret_key = secret_key;
+	helpers->keys.is_rekeying = is_rekeying;
+	runtime_timer_arm(helpers->runtime, &helpers->keys.look, 0, look_at_keys, helpers);
 }

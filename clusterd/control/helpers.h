@@ -31,4 +31,10 @@ void helpers_want_notifier(struct helpers *helpers, bool is_wanted);
  */
 void helpers_want_maintainer(struct helpers *helpers, bool is_wanted);
 
+/*
+ * The agent for keys ends when it has nothing to do. So it is started while a rekey runs, when a
+ * certificate's file has changed, and each hour. A node without certificates never needs it.
+ */
+void helpers_tend_keys(struct helpers *helpers, const char *secret_key, bool is_rekeying);
+
 #endif

@@ -624,6 +624,7 @@ static const struct verb verbs[] = {
 	{ "maintenance", 0, 0, read_maintenance },
 	{ "maintenance-turn", 0, 0, read_turn, .role = ROLE_ADMINISTRATOR },
 	{ "maintenance-versions", 0, 0, read_versions, .role = ROLE_ADMINISTRATOR },
+	{ "rekey", 0, 0, read_rekey, .role = ROLE_ADMINISTRATOR },
 };
 
 static const struct verb *verb_named(const char *name)

@@ -12,8 +12,10 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/outside/outside.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/log.h"
 #include "clusterd/store/backup.h"
 #include "messages/cluster.h"
@@ -98,6 +100,9 @@ void control_stepped(struct control *operator)
 		operator->unseen_ms[__builtin_ctzll(gone)] = clock_wall_ms();
 	operator->members = standing.members;
 	helpers_want_notifier(operator->helpers, outside_outbox(core_state(operator->core)));
+	if (feature_level(core_state(operator->core)) >= FEATURE_REKEY)
+		helpers_tend_keys(operator->helpers, operator->config.secret_key,
+				  rekey_is_running(core_state(operator->core)));
 	helpers_want_maintainer(operator->helpers, standing.open &&
 		maintenance_has_work(maintenance_of(core_state(operator->core)), operator->node));
 }

@@ -12,6 +12,7 @@
 #include "clusterd/core/balance/apply_balance.h"
 #include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/job/apply_job.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
@@ -103,6 +104,9 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_WENT_ALONE] = apply_went_alone,
 	[WIRE__COMMAND__BODY_WITNESS_SET] = apply_witness_set,
 	[WIRE__COMMAND__BODY_BACKUP_ENCRYPT] = apply_backup_encrypt,
+	[WIRE__COMMAND__BODY_REKEY_BEGIN] = apply_rekey_begin,
+	[WIRE__COMMAND__BODY_REKEY_REPORT] = apply_rekey_report,
+	[WIRE__COMMAND__BODY_CERTIFICATE_REPORT] = apply_certificate_report,
 	[WIRE__COMMAND__BODY_NODE_STRANDED] = apply_node_stranded,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SET] = apply_self_fence_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SILENT] = apply_self_fence_silent,
@@ -498,6 +502,7 @@ static void dispatch_command(struct apply *apply)
 				  "cancel");
 	apply_ring_follow(apply);
 	apply_unrest_follow(apply);
+	apply_rekey_follow(apply);
 }
 
 /* The event is recorded once for as long as nothing else happens, however often it is tried. */

@@ -62,6 +62,9 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/job/job.c \
 	%D%/job/job.h \
 	%D%/job/leader_job.c \
+	%D%/keys/apply_rekey.c \
+	%D%/keys/rekey.c \
+	%D%/keys/rekey.h \
 	%D%/maintain/apply_maintenance.c \
 	%D%/maintain/leader_maintenance.c \
 	%D%/maintain/maintenance.c \
@@ -526,3 +529,5 @@ unit_tests += tests/unit/clusterd/core/witness/test_contest
 tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_stranded
 tests_unit_clusterd_core_volume_test_stranded_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/keys/test_rekey
+tests_unit_clusterd_core_keys_test_rekey_LDADD = tests/trace/libtrace.a $(LDADD)

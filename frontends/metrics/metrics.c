@@ -11,14 +11,14 @@ enum records {
 	VMS, VM_USE,						  /* that this node tells of */
 	LEADERS,						  /* the rest is the leader's */
 	STATUS = LEADERS, CLUSTER, BACKUP, RUNNING, NODES, HOSTS, VOLUMES, CHANNELS, ALL_VMS,
-	FAILURES,
+	FAILURES, EXPIRIES,
 	RECORDS_N
 };
 
 static const char *const label_of[RECORDS_N] = {
 	[OPERATIONS] = "kind", [RUNNING] = "kind", [VMS] = "vm", [VM_USE] = "vm",
 	[OWN_NODE] = "node", [NODE_USE] = "node", [NODES] = "node", [HOSTS] = "node",
-	[VOLUMES] = "volume", [CHANNELS] = "channel", [FAILURES] = "failure",
+	[VOLUMES] = "volume", [CHANNELS] = "channel", [FAILURES] = "failure", [EXPIRIES] = "kind",
 };
 
 struct look {
@@ -141,6 +141,8 @@ static void read_answers(struct look *look, const json_t *answers)
 	json_object_set(sets[OWN_NODE], look->node, json_object_get(sets[NODES], look->node));
 	json_object_update(sets[OPERATIONS], json_object_get(tally, "operations"));
 	json_object_update(sets[RUNNING], sets[OPERATIONS]);
+	json_array_foreach(json_object_get(look->status, "expiries"), i, item)
+		keep_named(sets[EXPIRIES], item);
 	json_array_foreach(json_object_get(answers, "channels"), i, item)
 		keep_named(sets[CHANNELS], item);
 	json_array_foreach(json_object_get(answers, "survives"), i, item)

@@ -48,7 +48,7 @@ static const char *shake_hands(struct screen_line *line, int fd, const char *add
 
 	line->end.in = line->end.out = fd;
 	if (gnutls_certificate_allocate_credentials(&line->credentials) < 0 ||
-	    gnutls_certificate_set_x509_trust_file(line->credentials, PKI "CA/cacert.pem",
+	    gnutls_certificate_set_x509_trust_file(line->credentials, SCREEN_CA,
 						   GNUTLS_X509_FMT_PEM) <= 0 ||
 	    gnutls_certificate_set_x509_key_file(
 		    line->credentials,

@@ -14,6 +14,8 @@
 
 enum { SCREEN_PORT = 16525 };
 
+#define SCREEN_CA "/etc/pki/CA/cacert.pem"
+
 struct screen_line {
 	gnutls_certificate_credentials_t credentials;
 	gnutls_session_t session;

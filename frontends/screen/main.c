@@ -2,6 +2,7 @@
 /* clusterd-screen: gives one screen to another node. systemd starts it for each connection. */
 #include <signal.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/connection.h"
@@ -11,7 +12,20 @@
 #include "frontends/screen/guest.h"
 #include "frontends/screen/line.h"
 
-enum { ASK_MS = 10000, OPEN_S = 40 };
+enum { ASK_MS = 10000, OPEN_S = 40, CA_LOOK_S = 1 };
+
+static struct stat first_ca;
+
+/* A session must not outlast the trust in its caller, which cluster rekey withdraws. */
+static void end_with_ca(int signal_number)
+{
+	struct stat now;
+
+	if (stat(SCREEN_CA, &now) < 0 || now.st_mtim.tv_sec != first_ca.st_mtim.tv_sec ||
+	    now.st_mtim.tv_nsec != first_ca.st_mtim.tv_nsec)
+		_exit(0);
+	alarm(CA_LOOK_S);
+}
 
 /* The data of all records; NULL: there is no good answer. Takes the request. */
 static json_t *ask_daemon(const struct conf *conf, json_t *request)
@@ -68,6 +82,7 @@ int main(void)
 
 	signal(SIGPIPE, SIG_IGN);
 	alarm(OPEN_S);
+	stat(SCREEN_CA, &first_ca);
 	why = screen_line_accept(&line, STDIN_FILENO);
 	if (!why) {
 		conf_of_node(&conf, conf_why);
@@ -79,7 +94,8 @@ int main(void)
 		fprintf(stderr, "refused reason=\"%s\"\n", why);
 		return 1;
 	}
-	alarm(0);
+	signal(SIGALRM, end_with_ca);
+	alarm(CA_LOOK_S);
 	stream_join(&line.end, &(struct stream_end){ fd, fd });
 	return 0;
 }

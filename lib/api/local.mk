@@ -6,6 +6,8 @@ noinst_LIBRARIES += %D%/libapi.a
 %C%_libapi_a_SOURCES = \
 	%D%/connection.c \
 	%D%/connection.h \
+	%D%/daemon_link.c \
+	%D%/daemon_link.h \
 	%D%/health.c \
 	%D%/health.h \
 	%D%/json_field.h \

@@ -5,6 +5,7 @@ noinst_LIBRARIES += %D%/libfile.a
 %C%_libfile_a_SOURCES = \
 	%D%/file.c \
 	%D%/file.h \
+	%D%/secret_key.c \
 	%D%/secret_key.h
 
 EXTRA_DIST += %D%/README.md

@@ -13,6 +13,8 @@ noinst_LIBRARIES += %D%/libjoin.a
 	%D%/corosync_conf.h \
 	%D%/corosync_conf_read.c \
 	%D%/corosync_conf_read.h \
+	%D%/pki.c \
+	%D%/pki.h \
 	%D%/token.c \
 	%D%/token.h
 unit_tests += \

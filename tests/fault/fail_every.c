@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
 #include "clusterd/core/job/job.h"
+#include "clusterd/core/keys/rekey.h"
 #include "tests/fault/fail_allocation.h"
 #include "tests/trace/backups.h"
 #include "tests/trace/copies.h"
@@ -463,6 +464,18 @@ static void cancel_and_lose_job(void)
 	pass(100000);
 }
 
+static void try_new_keys(void)
+{
+	_cleanup_(freep) char *report = NULL;
+
+	ask("{'backup_encrypt': {'key': 'abcd'}}");
+	ask("{'certificate_report': {'renewed': true}}");
+	ask("{'rekey_begin': {}}");
+	report = mem_printf("{'rekey_report': {'id': %" PRIu64 ", 'step': 'offer', 'text': 'no'}}",
+			    rekey_of(core_state(world_core(test.world, 1)))->id);
+	ask(report);
+}
+
 static void tell_story(void)
 {
 	_cleanup_(freep) char *live = NULL, *needs = NULL;
@@ -588,6 +601,7 @@ static void tell_story(void)
 	ask("{'balance_pause': {'for_s': 60, 'reason': 'a closing'}}");
 	ask("{'node_resume': {'name': 'n2'}}");
 	ask("{'balance_step': {'what': 'has-share', 'node': 2}}");
+	try_new_keys();
 	choose_witness();
 	ask("{'node_stranded': {'node': 2}}");
 }

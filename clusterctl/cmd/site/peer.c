@@ -7,6 +7,7 @@
 #include "backup/peer/token.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/cmd/site/peer.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -75,8 +76,7 @@ static bool own_token(struct ctl *ctl, char ret[PEER_TOKEN_TEXT_SIZE], struct ct
 	return true;
 }
 
-/* What the other site types, and its parts; typed may be NULL. NULL with an error. */
-static json_t *introduction(struct ctl *ctl, const char *typed, struct ctl_error *ret_error)
+json_t *peer_introduction(struct ctl *ctl, const char *typed, struct ctl_error *ret_error)
 {
 	_cleanup_(json_decrefp) json_t *status = NULL;
 	_cleanup_(json_decrefp) json_t *addresses =
@@ -107,7 +107,8 @@ static json_t *introduction(struct ctl *ctl, const char *typed, struct ctl_error
 int cmd_peer_token(struct ctl *ctl, const struct cli_call *call)
 {
 	struct ctl_error error = { 0 };
-	_cleanup_(json_decrefp) json_t *own = introduction(ctl, cli_value(call, "address"), &error);
+	_cleanup_(json_decrefp) json_t *own =
+		peer_introduction(ctl, cli_value(call, "address"), &error);
 
 	if (!own)
 		return ctl_fail(ctl, &error);
@@ -188,7 +189,7 @@ static json_t *peer_of_call(const struct cli_call *call, struct ctl_error *ret_e
 static void say_what_is_left(struct ctl *ctl, const json_t *peer)
 {
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
-	_cleanup_(json_decrefp) json_t *own = introduction(ctl, NULL, &error);
+	_cleanup_(json_decrefp) json_t *own = peer_introduction(ctl, NULL, &error);
 
 	if (own && field_true(peer, "vault"))
 		ctl_say("A vault responds only to clusters that it knows. If you have not done so "

@@ -197,7 +197,7 @@ static const char *const bodies[] = {
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse", "soak_step",
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 	"maintain_ask", "maintain_step", "job_state", "job_cancel", "balance_pause",
-	"backup_encrypt",
+	"backup_encrypt", "rekey_begin", "rekey_report", "certificate_report",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -258,6 +258,10 @@ static int make_command(struct command_builder *builder)
 		return check_changes(builder, builder->command->vm_set);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_MAINTAIN_ASK)
 		return command_check_maintain(builder, builder->command->maintain_ask);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_REKEY_BEGIN)
+		return command_need_feature(builder, FEATURE_REKEY);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_REKEY_REPORT)
+		return command_reseal(builder, builder->command->rekey_report);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_SETTING_SET)
 		return command_check_setting(builder, builder->command->setting_set);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_VOLUME_SET &&

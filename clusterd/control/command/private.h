@@ -122,6 +122,9 @@ int command_channel_set(struct command_builder *builder);
 int command_fence_add(struct command_builder *builder);
 int command_fence_set(struct command_builder *builder);
 
+/* command/rekey.c: adds the secrets that still have the old key to a report of RESEAL. */
+int command_reseal(struct command_builder *builder, Wire__RekeyReport *report);
+
 /* command/maintain.c: also fills in the time at which it begins. */
 int command_check_maintain(struct command_builder *builder, Wire__MaintainAsk *ask);
 

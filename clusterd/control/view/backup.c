@@ -91,6 +91,7 @@ const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backu
 
 static const struct view_field keys_fields[] = {
 	{ "encrypts", BOOLEAN, "new restore points are encrypted with the last of the keys" },
+	{ "exposed", BOOLEAN, "the last key is older than the last `cluster rekey`" },
 	{ "keys", TEXTS, "the keys, oldest first, each encrypted with the nodes' secret key" },
 	{ 0 },
 };

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/drain_progress.h"
+#include "clusterd/control/key_faults.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/fencing/proof.h"
@@ -483,6 +484,7 @@ static const struct view_field node_fields[] = {
 	{ "degraded", BOOLEAN, "its hardware is failing, so it takes VMs last",
 	  view_node_degraded },
 	{ "ignore_hardware", TEXTS, "the parts whose faults do not degrade it" },
+	{ "certificates", OBJECTS, "when its certificates expire", .of = &view_expiry },
 	{ "stranded", OBJECT, "its power-off for a lost volume (`on_loss=fence`); `null`: none",
 	  .of = &stranded_table },
 	{ "web", TEXT, "where browsers reach its Cockpit (`web`); `\"\"`: at the node's name" },

@@ -2,6 +2,7 @@
 /* The status: what operators see first, of everything something. */
 #include "config.h"
 
+#include "clusterd/control/key_faults.h"
 #include "clusterd/control/node_faults.h"
 #include "clusterd/control/survives/outage_view.h"
 #include "clusterd/control/view/view.h"
@@ -545,6 +546,10 @@ static const struct view_field status_fields[] = {
 	{ "tuning_problems", OBJECTS,
 	  "VMs that share pinned CPUs, or whose MTU is too large for their bridge, at most 20",
 	  vm_faults_of_tuning, &unprotected_table },
+	{ "key_problems", OBJECTS, "certificates and keys that expire, and a rekey that is stuck",
+	  key_faults_list, &unprotected_table },
+	{ "expiries", OBJECTS, "the earliest expiry of each kind of certificate or key",
+	  key_faults_expiries, &view_expiry },
 	{ "stuck", OBJECTS, "VMs, nodes and volumes on which work has stalled, at most 20",
 	  status_stuck, &unprotected_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
@@ -591,6 +596,7 @@ static const struct view_field watched_fields[] = {
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
 	{ "file_problems" }, { "rule_problems" }, { "tuning_problems" }, { "stuck" },
 	{ "hardware_problems" }, { "lost_volumes" }, { "late_vms" },
+	{ "key_problems" }, { "expiries" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

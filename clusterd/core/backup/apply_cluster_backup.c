@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The cluster's own backup is enabled or disabled, or has an outcome (cluster_backup.h). */
 #include "clusterd/core/backup/cluster_backup.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/backup.h"
 
@@ -8,6 +9,8 @@ static void take_seal(struct apply *apply, const Wire__Setting *record)
 {
 	const uint64_t outcome = SET_CLUSTER_BACKUP_OUTCOME + 1;
 
+	if (!apply_rekey_rests(apply))
+		return;
 	apply_put(apply, record);
 	if (state_get(apply->state, WIRE__TABLE__TABLE_SETTING, outcome))
 		state_del(apply->state, WIRE__TABLE__TABLE_SETTING, outcome, apply->update);

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/apply_edit.h"
@@ -137,6 +138,8 @@ static bool skip_is_valid(struct apply *apply, const Wire__Vm *vm, const char *v
 
 bool apply_vm_set_backup_skip(struct apply *apply, Wire__Vm *vm, const char *value)
 {
+	if (strcmp(value, "no") == 0 || strcmp(value, "none") == 0)
+		value = "";
 	if (*value && !skip_is_valid(apply, vm, value))
 		return false;
 	/* The point names the disks that its snapshot has left out. */
@@ -178,6 +181,9 @@ void apply_backup_encrypt(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_KEYS_BACKUP_KEY_INVALID);
 		return;
 	}
+	if (!apply_rekey_rests(apply))
+		return;
+	keys.exposed = n && before->exposed && (!*key || strcmp(before->keys[n - 1], key) == 0);
 	keys.keys = list;
 	keys.encrypts = *key != '\0';
 	for (size_t i = n < BACKUP_KEYS_MAX ? 0 : n - BACKUP_KEYS_MAX + !!*key; i < n; i++)

@@ -31,6 +31,7 @@
 #include "base/mem.h"
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/cluster/force_jump.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/vm/disk_pause.h"
@@ -356,6 +357,9 @@ void apply_force(struct apply *apply)
 	void_operations(apply);
 	apply_incidents_void(apply);
 	apply_maintenance_cancel(apply);
+	/* The nodes' files are not those of the time of a backup. */
+	if (state_cluster(apply->state)->forced->restore && rekey_of(apply->state))
+		state_del(apply->state, WIRE__TABLE__TABLE_SETTING, REKEY_RECORD, apply->update);
 	announce_force(apply);
 }
 

@@ -41,6 +41,8 @@ static void fit_node(struct apply *apply, uint32_t id, const struct bare_server 
 	record_text(&node->address, server ? server->address : "");
 	record_texts(&node->n_ring_links, &node->ring_links, server ? server->links : NULL,
 		     server ? server->links_n : 0);
+	while (node->n_certificates)
+		record_free(node->certificates[--node->n_certificates]);
 	CLEAR(node->facts);
 	CLEAR(node->drain);
 	CLEAR(node->quarantine);

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/cluster/corosync_conf.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record_messages.h"
 #include "messages/cluster.h"
@@ -173,7 +174,8 @@ static bool may_reload(struct core *core, uint32_t stranger, struct update *upda
 
 	if (!reloader)
 		task->reloads = 0;
-	if (stranger || reloader != core->node || !all_have_it(core))
+	if (stranger || reloader != core->node || !all_have_it(core) ||
+	    rekey_holds_corosync(core->state))
 		return false;
 	if (!task->reloads)
 		return true;

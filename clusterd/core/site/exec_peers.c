@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/site.h"
@@ -151,10 +152,14 @@ static const char *store_here(const struct core *core, const Wire__Peer *peer)
 static uint64_t listener_digest(const struct core *core)
 {
 	const Wire__Cluster *cluster = state_cluster(core->state);
+	const Wire__Rekey *rekey = rekey_of(core->state);
 	const Wire__BackupKeys *keys = cluster->backup_keys;
 	uint64_t digest = digest_add_u64(digest_start(), feature_level(core->state));
 	bool any = false;
 
+	/* The listener reads the cluster's identity when it starts. */
+	if (rekey && rekey->step > REKEY_STEP(USE))
+		digest = digest_add_u64(digest, rekey->id);
 	if (keys && keys->encrypts && keys->n_keys)
 		digest = digest_add_text(digest, keys->keys[keys->n_keys - 1]);
 	for (size_t i = 0; !core_self(core)->witness && i < cluster->n_peers; i++) {

@@ -172,6 +172,11 @@ static const struct feature_field fields[] = {
 	{ &wire__command__descriptor, 540, FEATURE_STORE_2 },
 	{ &wire__peer__descriptor, 540, FEATURE_REKEY },
 	{ &wire__peer_set__descriptor, 540, FEATURE_REKEY },
+	{ &wire__setting__descriptor, 540, FEATURE_REKEY },
+	{ &wire__node__descriptor, 540, FEATURE_REKEY },
+	{ &wire__command__descriptor, 541, FEATURE_REKEY },
+	{ &wire__command__descriptor, 542, FEATURE_REKEY },
+	{ &wire__command__descriptor, 543, FEATURE_REKEY },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

@@ -16,9 +16,9 @@
 enum {
 	SERIAL_SIZE = 16,
 	DAY_S = 24 * 3600,
-	/* Nothing renews them, and libvirtd does not start with one that has expired. */
 	VALID_DAYS = 36500,
-	EARLY_S = DAY_S, /* a node whose clock is behind takes it, too */
+	/* All begin in 2000, so one that was signed under a wrong clock stays valid afterwards. */
+	BEGIN_S = 946684800,
 };
 
 DEFINE_CLEANUP(gnutls_x509_privkey_t, gnutls_x509_privkey_deinit);
@@ -98,20 +98,33 @@ static int set_name(gnutls_x509_crt_t crt, const char *name)
 					     (unsigned)strlen(name));
 }
 
+static int set_serial_and_time(gnutls_x509_crt_t crt)
+{
+	time_t end_s = (time_t)(clock_wall_ms() / 1000) + (time_t)VALID_DAYS * DAY_S;
+	int error = set_serial(crt);
+
+	if (error >= 0)
+		error = gnutls_x509_crt_set_activation_time(crt, BEGIN_S);
+	return error < 0 ? error : gnutls_x509_crt_set_expiration_time(crt, end_s);
+}
+
 static int certificate_begin(const char *name, gnutls_x509_crt_t *ret)
 {
-	time_t now = (time_t)(clock_wall_ms() / 1000);
 	int error = gnutls_x509_crt_init(ret);
 
 	if (error >= 0)
 		error = gnutls_x509_crt_set_version(*ret, 3);
 	if (error >= 0)
-		error = set_serial(*ret);
-	if (error >= 0)
-		error = gnutls_x509_crt_set_activation_time(*ret, now - EARLY_S);
-	if (error >= 0)
-		error = gnutls_x509_crt_set_expiration_time(*ret, now + (time_t)VALID_DAYS * DAY_S);
+		error = set_serial_and_time(*ret);
 	return error < 0 ? error : set_name(*ret, name);
+}
+
+static int certificate_import(const struct buf *pem, gnutls_x509_crt_t *ret)
+{
+	const gnutls_datum_t datum = datum_of(pem);
+	int error = gnutls_x509_crt_init(ret);
+
+	return error < 0 ? error : gnutls_x509_crt_import(*ret, &datum, GNUTLS_X509_FMT_PEM);
 }
 
 static int set_key_id(gnutls_x509_crt_t crt)
@@ -120,6 +133,10 @@ static int set_key_id(gnutls_x509_crt_t crt)
 	size_t size = sizeof(id);
 	int error = gnutls_x509_crt_get_key_id(crt, 0, id, &size);
 
+	/* One that is renewed has it already, and GnuTLS sets none twice. */
+	if (gnutls_x509_crt_get_subject_key_id(crt, NULL, &(size_t){ 0 }, NULL) ==
+	    GNUTLS_E_SHORT_MEMORY_BUFFER)
+		return 0;
 	return error < 0 ? error : gnutls_x509_crt_set_subject_key_id(crt, id, size);
 }
 
@@ -267,13 +284,10 @@ static int certificate_issue(const struct buf *ca_pem, const struct buf *key_pem
 {
 	_cleanup_(gnutls_x509_privkey_deinitp) gnutls_x509_privkey_t key = NULL;
 	_cleanup_(gnutls_x509_crt_deinitp) gnutls_x509_crt_t ca = NULL, crt = NULL;
-	const gnutls_datum_t datum = datum_of(ca_pem);
 	int error = private_key_import(key_pem, &key);
 
 	if (error >= 0)
-		error = gnutls_x509_crt_init(&ca);
-	if (error >= 0)
-		error = gnutls_x509_crt_import(ca, &datum, GNUTLS_X509_FMT_PEM);
+		error = certificate_import(ca_pem, &ca);
 	if (error >= 0)
 		error = certificate_begin(subject->name, &crt);
 	if (error >= 0)
@@ -293,4 +307,112 @@ int certificate_sign(const struct buf *ca, const struct buf *ca_key, const void 
 	if (error >= 0)
 		error = certificate_issue(ca, ca_key, key, subject, ret);
 	return error < 0 ? certificate_fail(why, "the certificate cannot be signed", error) : 0;
+}
+
+int certificate_for_key(const struct buf *ca, const struct buf *ca_key, const struct buf *key,
+			const struct certificate_subject *subject, struct buf *ret, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf request = { 0 };
+	int r = certificate_ask(subject->name, key, &request, why);
+
+	return r ?: certificate_sign(ca, ca_key, request.data, request.len, subject, ret, why);
+}
+
+/* ---- those that exist ---- */
+
+uint64_t certificate_expiry_ms(const struct buf *pem)
+{
+	const gnutls_datum_t datum = datum_of(pem);
+	gnutls_x509_crt_t *all = NULL;
+	uint64_t first_ms = 0;
+	unsigned n = 0;
+
+	if (!pem->len || gnutls_x509_crt_list_import2(&all, &n, &datum, GNUTLS_X509_FMT_PEM, 0) < 0)
+		return 0;
+	for (unsigned i = 0; i < n; i++) {
+		time_t end_s = gnutls_x509_crt_get_expiration_time(all[i]);
+
+		if (end_s > 0 && (!first_ms || (uint64_t)end_s * 1000 < first_ms))
+			first_ms = (uint64_t)end_s * 1000;
+		gnutls_x509_crt_deinit(all[i]);
+	}
+	gnutls_free(all);
+	return first_ms;
+}
+
+bool certificate_has_key(const struct buf *pem, const struct buf *key_pem)
+{
+	_cleanup_(gnutls_x509_privkey_deinitp) gnutls_x509_privkey_t key = NULL;
+	_cleanup_(gnutls_x509_crt_deinitp) gnutls_x509_crt_t crt = NULL;
+	uint8_t ids[2][CERTIFICATE_PIN_SIZE];
+	size_t size = CERTIFICATE_PIN_SIZE;
+
+	return pem->len && key_pem->len && certificate_import(pem, &crt) >= 0 &&
+	       private_key_import(key_pem, &key) >= 0 &&
+	       gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, ids[0], &size) >= 0 &&
+	       gnutls_x509_privkey_get_key_id(key, GNUTLS_KEYID_USE_SHA256, ids[1], &size) >= 0 &&
+	       memcmp(ids[0], ids[1], size) == 0;
+}
+
+/* The identifiers of the keys are set when it is signed. */
+static int copy_extensions(gnutls_x509_crt_t from, gnutls_x509_crt_t to)
+{
+	int error = 0;
+
+	for (unsigned i = 0; error >= 0; i++) {
+		gnutls_datum_t data = { 0 };
+		char oid[128];
+		unsigned is_critical;
+
+		error = gnutls_x509_crt_get_extension_info(from, i, oid, &(size_t){ sizeof(oid) },
+							   &is_critical);
+		if (error < 0 || strcmp(oid, GNUTLS_X509EXT_OID_SUBJECT_KEY_ID) == 0 ||
+		    strcmp(oid, GNUTLS_X509EXT_OID_AUTHORITY_KEY_ID) == 0)
+			continue;
+		error = gnutls_x509_crt_get_extension_data2(from, i, &data)
+				?: gnutls_x509_crt_set_extension_by_oid(to, oid, data.data,
+									data.size, is_critical);
+		gnutls_free(data.data);
+	}
+	return error == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE ? 0 : error;
+}
+
+/* GnuTLS cannot change the dates of a certificate that it has imported. */
+static int copy_certificate(gnutls_x509_crt_t from, gnutls_x509_crt_t *ret)
+{
+	_cleanup_(gnutls_pubkey_deinitp) gnutls_pubkey_t key = NULL;
+	gnutls_datum_t name = { 0 };
+	int error = gnutls_x509_crt_init(ret) ?: gnutls_x509_crt_set_version(*ret, 3);
+
+	error = error ?: gnutls_x509_crt_get_dn3(from, &name, 0);
+	error = error ?: gnutls_x509_crt_set_dn(*ret, (const char *)name.data, NULL);
+	gnutls_free(name.data);
+	error = error ?: gnutls_pubkey_init(&key) ?: gnutls_pubkey_import_x509(key, from, 0);
+	error = error ?: gnutls_x509_crt_set_pubkey(*ret, key);
+	return error ?: copy_extensions(from, *ret) ?: set_serial_and_time(*ret);
+}
+
+int certificate_renew(const struct buf *ca_pem, const struct buf *key_pem, const struct buf *old,
+		      struct buf *ret, struct buf *why)
+{
+	_cleanup_(gnutls_x509_privkey_deinitp) gnutls_x509_privkey_t key = NULL;
+	_cleanup_(gnutls_x509_crt_deinitp) gnutls_x509_crt_t ca = NULL, crt = NULL, new = NULL;
+	const unsigned any_time =
+		GNUTLS_VERIFY_DISABLE_TIME_CHECKS | GNUTLS_VERIFY_DISABLE_TRUSTED_TIME_CHECKS;
+	int error = private_key_import(key_pem, &key);
+	unsigned status = 0;
+
+	if (error >= 0)
+		error = certificate_import(ca_pem, &ca);
+	if (error >= 0)
+		error = certificate_import(old, &crt);
+	if (error >= 0)
+		error = gnutls_x509_crt_verify(crt, &ca, 1, any_time, &status);
+	if (error >= 0 && status)
+		return -EKEYREJECTED;
+	if (error >= 0)
+		error = copy_certificate(crt, &new);
+	if (error >= 0)
+		error = certificate_finish(new, ca, key, ret);
+	return error < 0 ? certificate_fail(why, "the certificate cannot be renewed", error) : 0;
 }

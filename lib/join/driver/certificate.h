@@ -10,6 +10,7 @@
 
 #include "base/buf.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -45,5 +46,18 @@ struct certificate_subject {
 int certificate_sign(const struct buf *ca, const struct buf *ca_key, const void *request,
 		     size_t len, const struct certificate_subject *subject, struct buf *ret,
 		     struct buf *why);
+
+/* The same for a key that is at hand. */
+int certificate_for_key(const struct buf *ca, const struct buf *ca_key, const struct buf *key,
+			const struct certificate_subject *subject, struct buf *ret,
+			struct buf *why);
+
+/* When the first of the certificates in that text expires; 0: it has none. */
+uint64_t certificate_expiry_ms(const struct buf *pem);
+bool certificate_has_key(const struct buf *pem, const struct buf *key);
+
+/* The same certificate with a new end. -EKEYREJECTED: it is from another CA. */
+int certificate_renew(const struct buf *ca, const struct buf *ca_key, const struct buf *old,
+		      struct buf *ret, struct buf *why);
 
 #endif

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -28,26 +29,51 @@ static int make_folders(const char *path)
 
 /* ---- files ---- */
 
-int files_write(const char *path, const void *data, size_t len, mode_t mode, uid_t owner)
+/* No other program uses such a name: a file that has it is from an interrupted run. */
+static char *part_of(const char *path)
 {
-	/* No other program uses such a name: a file that has it is from an interrupted run. */
-	_cleanup_(freep) char *part = mem_printf("%s.clusterctl-new", path);
+	return mem_printf("%s.clusterctl-new", path);
+}
+
+static int write_part(const struct files_new *file)
+{
+	_cleanup_(freep) char *part = part_of(file->path);
 	_cleanup_(closep) int fd = -1;
-	int error = make_folders(path);
+	int error = make_folders(file->path);
 
 	if (error)
 		return error;
 	if (unlink(part) < 0 && errno != ENOENT)
 		return -errno;
 	fd = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0)
+	if (fd < 0 || fchmod(fd, file->mode) < 0 ||
+	    (file->owner != (uid_t)-1 && fchown(fd, file->owner, (gid_t)-1) < 0))
 		return -errno;
-	if (fchmod(fd, mode) < 0 || (owner != (uid_t)-1 && fchown(fd, owner, (gid_t)-1) < 0)) {
-		error = -errno;
-		unlink(part);
-		return error;
+	return file_write_synced(fd, file->data, file->len);
+}
+
+int files_write_together(const struct files_new *files, size_t n)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < n; i++)
+		error = write_part(&files[i]);
+	for (size_t i = 0; i < n; i++) {
+		_cleanup_(freep) char *part = part_of(files[i].path);
+
+		if (!error && rename(part, files[i].path) < 0)
+			error = -errno;
+		if (error)
+			unlink(part);
 	}
-	return file_replace(fd, part, path, data, len);
+	for (size_t i = 0; !error && i < n; i++)
+		error = file_sync_above(files[i].path);
+	return error;
+}
+
+int files_write(const char *path, const void *data, size_t len, mode_t mode, uid_t owner)
+{
+	return files_write_together(&(struct files_new){ path, data, len, mode, owner }, 1);
 }
 
 int files_read(const char *path, struct buf *ret)
@@ -92,4 +118,17 @@ int files_remove(const char *path)
 	if (unlink(path) < 0)
 		return errno == ENOENT ? 0 : -errno;
 	return file_sync_above(path);
+}
+
+uid_t files_owner_of_qemu(void)
+{
+	static const char *const names[] = { "libvirt-qemu", "qemu" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		const struct passwd *user = getpwnam(names[i]);
+
+		if (user)
+			return user->pw_uid;
+	}
+	return (uid_t)-1;
 }

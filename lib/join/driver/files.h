@@ -17,6 +17,19 @@ enum { FILES_SIZE_MAX = 64 * 1024 };
  */
 int files_write(const char *path, const void *data, size_t len, mode_t mode, uid_t owner);
 
+/* The same for files that belong together: nothing slow lies between their replacements. */
+struct files_new {
+	const char *path;
+	const void *data;
+	size_t len;
+	mode_t mode;
+	uid_t owner;
+};
+int files_write_together(const struct files_new *files, size_t n);
+
+/* The user that guests run as; (uid_t)-1: there is none. */
+uid_t files_owner_of_qemu(void);
+
 /* All of it. -EFBIG beyond FILES_SIZE_MAX, else -errno; -ENOENT: there is none. */
 int files_read(const char *path, struct buf *ret);
 

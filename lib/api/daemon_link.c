@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "agents/notify/daemon.h"
+#include "api/daemon_link.h"
+
+#include <errno.h>
 
 #include "api/json_field.h"
 #include "process/clock.h"
@@ -13,7 +15,8 @@ static void complain(const json_t *request, const char *why)
 	if (clock_ms() < next_ms)
 		return;
 	next_ms = clock_ms() + COMPLAIN_MS;
-	fprintf(stderr, "clusterd-agent-notify: %s: %s\n", field_text(request, "do"), why);
+	fprintf(stderr, "%s: %s: %s\n", program_invocation_short_name, field_text(request, "do"),
+		why);
 }
 
 json_t *daemon_ask(struct daemon_link *link, json_t *request)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Daemon: the notifier's questions on the control socket. */
-#ifndef AGENTS_NOTIFY_DAEMON_H
-#define AGENTS_NOTIFY_DAEMON_H
+/* The questions of an agent that is a client of the control socket. */
+#ifndef API_DAEMON_LINK_H
+#define API_DAEMON_LINK_H
 
 #include "api/connection.h"
 

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* How another site learns of this one. */
+#ifndef CLUSTERCTL_CMD_SITE_PEER_H
+#define CLUSTERCTL_CMD_SITE_PEER_H
+
+#include "clusterctl/client/session.h"
+
+/* What the other site types, and its parts; typed may be NULL. NULL with an error. */
+json_t *peer_introduction(struct ctl *ctl, const char *typed, struct ctl_error *ret_error);
+
+#endif
