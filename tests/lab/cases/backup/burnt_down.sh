@@ -105,6 +105,7 @@ done_ ctl vm backup now web1
 point=$(last_point web1)
 restored=$(step_in "$point")
 done_ ctl vm snapshot add web1 mine
+done_ ctl vm backup encrypt --secret-stdin <<<"passphrase=only the point of late1 has this one"
 done_ ctl settings set cluster_backup.keep 5
 # The node's socket takes an outcome from any client, so no day has to pass.
 lab exec n3 /usr/bin/python3 -IS -c 'import socket
@@ -137,14 +138,18 @@ head -c 1000 "$(archives | tail -n 1)" >"$folder/2100-01-01T000000-999999.cluste
 refused 1 "is damaged.*newest intact backup" typed n1 'cluster restore'
 rm "$folder/2100-01-01T000000-999999.cluster"
 equal "what the refusals have left" "" "$(lab exec n1 find /var/lib/clusterd /etc/clusterd -name '*.key' -o -name '*.db')"
+has "a restore without --new-keys" 'has its old keys' "$(ctl cluster restore /var/vault --link "$new_address" \
+	--yes "$cluster-is-off" --secret-stdin <<<"passphrase=$passphrase" 2>&1)"
+equal "the keys" "$keys" "$(lab exec n1 sha256sum /etc/clusterd/secret.key /etc/pki/CA/cacert.pem)"
+burn n1
 restore_until systemctl stop
 restore_until clusterd --restore
 restore_until systemctl enable
 older=$(archives | head -n 1)
-refused 1 "continue it with .*/$(archives | tail -n 1 | xargs basename) --as n1" lab exec n1 clusterctl cluster restore \
+refused 1 "continue it with .*/$(archives | tail -n 1 | xargs basename) --as n1.* --new-keys" lab exec n1 clusterctl cluster restore \
 	"/var/vault/${older#"$vault"/}" --link "$new_address" --secret-stdin <<<"passphrase=$passphrase"
 done_ typed n1 'cluster restore'
-equal "the keys" "$keys" "$(lab exec n1 sha256sum /etc/clusterd/secret.key /etc/pki/CA/cacert.pem)"
+equal "old keys" "" "$(lab exec n1 sha256sum /etc/clusterd/secret.key /etc/pki/CA/cacert.pem | grep -xF "$keys" || true)"
 equal "a setting" 5 "$(ctl settings get cluster_backup.keep)"
 has "the status" "2 VMs are waiting for their disks" "$(ctl status || true)"
 refused 1 'the disks of web1 have not been restored yet' ctl vm start web1
@@ -184,5 +189,6 @@ done_ typed n1 'fence test'
 until_true "two nodes are left" nodes_are "n1 n2"
 nodes() { printf '%s\n' n1 n2; }
 done_ ctl vm backup now web1
+passphrase='five new words for the new keys' done_ typed n1 'cluster backup enable'
 done_ ctl_on n2 cluster backup now
 equal "commands of the guide that were not typed" "" "$(grep '^    clusterctl' "$guide" | grep -vxFf "$typed_lines" || true)"

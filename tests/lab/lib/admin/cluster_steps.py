@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for nodes, volumes, fencing and the cluster as a whole."""
 from .step import LIFE, Step, maybe
-from .world import MACHINES, NODES, SHAPES, WITH_LUN
+from .world import MACHINES, NODES, PASSPHRASE, SHAPES, WITH_LUN
 
 
 class ForCluster(Step):
@@ -331,7 +331,7 @@ class ClusterBackupEnable(ForCluster):
         return ["--secret-stdin"]
 
     def how(self):
-        return {"secret": "passphrase=five words make a passphrase"}
+        return {"secret": f"passphrase={PASSPHRASE}"}
 
     def judge(self, world, model, before, after):
         if not world.ctl("cluster", "backup", "list").data:
@@ -345,6 +345,18 @@ class ClusterBackupNow(ForCluster):
 
 class ClusterBackupDisable(ForCluster):
     command, weight, cluster = "cluster backup disable", 0.2, {"settings"}
+
+
+class BackupEncrypt(ForCluster):
+    command, weight, how = "vm backup encrypt", 0.6, ClusterBackupEnable.how
+
+    @classmethod
+    def options(cls, chance, look):
+        return maybe(chance, 0.3, "--off") or ["--secret-stdin"]
+
+    def judge(self, world, model, before, after):
+        if (world.near.ask(do="status")["cluster"]["backup_keys"] or {}).get("encrypts", False) == self.has("--off"):
+            self.wrong("effect", "the encryption is not as it was asked")
 
 
 class Listed(ForCluster):

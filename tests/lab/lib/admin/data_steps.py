@@ -142,6 +142,25 @@ class BackupRemove(OnPoint):
             self.wrong("litter", f"the store still has {left}")
 
 
+class BackupPin(OnPoint):
+    command, weight, expected = "vm backup pin", 0.7, {"pinned": True}
+
+    def judge(self, world, model, before, after):
+        if not self.expected.items() <= after.points[self.key].get(self.point, self.expected).items():
+            self.wrong("effect", f"{self.point} is not listed with {self.expected}")
+
+
+class BackupUnpin(BackupPin):
+    command, expected = "vm backup unpin", {"pinned": False}
+
+
+class BackupNote(BackupPin):
+    command, weight, expected = "vm backup note", 0.3, {"note": "<b>it's %s</b>"}
+
+    def words(self, world, before):
+        return [*super().words(world, before), self.expected["note"]]
+
+
 class BackupVerify(OnPoint):
     command, weight = "vm backup verify", 1
 

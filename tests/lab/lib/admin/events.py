@@ -503,6 +503,37 @@ class NodeIsCut(NodeDies):
             world.do("join", self.args["node"])
 
 
+class Rekey(NodeDies):
+    """A node dies in one of its steps, or right after it. A peer would need the new token, so these labs have none."""
+    command, weight, is_alone, cluster, shapes = "cluster rekey", 1, True, {"settings"}, {"plain", "slow", "nfs", *WITH_LUN}
+    STEPS = ["offer", "deal", "trust", "use", "reseal", "ring", "drop", "done"]
+
+    @classmethod
+    def draw(cls, chance, look, number):
+        args = super().draw(chance, look, number)
+        return args and {**args, "step": chance.choice(cls.STEPS)}
+
+    def keys(self, world):
+        return {world.near.execute(node, "sha256sum", "/etc/corosync/authkey", "/etc/clusterd/secret.key").stdout for node in NODES}
+
+    def strike(self, world, before):
+        self.answer = world.ctl("cluster", "rekey", "--yes", "--no-wait")
+        if self.answer.status:
+            self.wrong("effect", "nothing was in the way of a rekey")
+        earlier = self.STEPS[:self.STEPS.index(self.args["step"])]
+        world.wait_for(f"the step {self.args['step']}", lambda: world.near.ask(do="rekey")["rekey"]["step"] not in earlier)
+        super().strike(world, before)
+
+    def do(self, world, before, with_plan):
+        old = before.can_lose_a_node() and self.keys(world)
+        super().do(world, before, with_plan)
+        if old:
+            world.boot_fenced()
+            world.wait_for("the rekey is done", lambda: quietly(lambda: world.near.ask(do="rekey")["rekey"]["step"] == "done"))
+            if len(new := self.keys(world)) != 1 or set(old.pop().splitlines()) & set(new.pop().splitlines()):
+                self.wrong("effect", "the nodes do not all have the same new keys")
+
+
 class ConfirmDead(NodeDies):
     """The node dies together with its BMC."""
     command, weight, is_alone = "node confirm-dead", 0.25, True

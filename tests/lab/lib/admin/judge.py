@@ -171,6 +171,9 @@ class Judge:
         """A restore point goes only if an answer or an event names it. Those for a replica go in batches."""
         for key, points in self.before.points.items():
             for name, point in points.items():
+                if name not in self.after.points.get(key, {}) and point.get("pinned") and \
+                        not any(isinstance(step, data_steps.BackupUnpin) for step in self.acting):
+                    raise Finding("data", f"the pinned restore point {name} of {point['vm']} is gone; {self.said}")
                 if name not in self.after.points.get(key, {}) and not self.is_named(name) and not self.is_of_replica(key, point) and \
                         not any(isinstance(step, data_steps.BackupRemove) and step.removes(key, name) for step in self.acting):
                     kind = "received restore point" if point.get("received", twin(key) in self.before.points) else "restore point"

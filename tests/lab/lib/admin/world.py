@@ -2,6 +2,7 @@
 """The lab as the random administrator uses it: its shape, commands, and waiting for rest."""
 import contextlib
 import functools
+import hashlib
 import json
 import os
 import re
@@ -23,6 +24,7 @@ from .look import Look, Unrest
 from .machines import ARRAY, LUN_MIB, NAS, Machines
 from .site import BRIDGE, COMMON, OTHER_BRIDGE, OUTSIDE, SHARED, MachineSite, Site
 
+PASSPHRASE = "five words make a passphrase"
 NODES = ["n1", "n2", "n3"]
 FAR = "far:"
 CLUSTERCTL = BUILD / "clusterctl/clusterctl"
@@ -68,6 +70,11 @@ def help_of(clusterctl, command=""):
 def commands_of(clusterctl):
     """All commands of a build, as its help lists them."""
     return set(re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*) {2,}", help_of(clusterctl), re.M))
+
+
+@functools.cache
+def backup_key(salt, rounds):
+    return hashlib.pbkdf2_hmac("sha512", PASSPHRASE.encode(), bytes.fromhex(salt), rounds, 32).hex()
 
 
 def bare(name):
@@ -276,7 +283,11 @@ class World:
 
     def read_image(self, site, node, path, form, vm):
         raw = f"{OUTSIDE}/read-{time.monotonic_ns()}"
-        done = site.execute(node, "qemu-img", "convert", "-U", "-f", form, "-O", "raw", path, raw)
+        record, source = site.here(path, node).with_name("backup.json"), ["-f", form, path]
+        if how := record.exists() and json.loads(record.read_text()).get("encryption"):
+            source = ["--object", f"secret,id=key,data={backup_key(how['salt'], how['rounds'])}", "--image-opts",
+                      f"driver=qcow2,encrypt.key-secret=key,file.driver=qcow2,file.file.filename={path}"]
+        done = site.execute(node, "qemu-img", "convert", "-U", "-O", "raw", *source, raw)
         if done.returncode:
             raise Finding("data", f"{path} cannot be read: {done.stderr.strip()}", vm)
         return self.take_raw(site, node, raw)
