@@ -338,6 +338,9 @@ static bool is_skipped_today(const struct restore *restore, const struct backup_
 				   disk)
 			if (field_is(disk, "source", then->source))
 				target = field_text(disk, "target");
+		if (!cli_has(restore->import.call, "as") && strcmp(target, then->target) == 0 &&
+		    restore_surviving_skipped_disk(vm, target))
+			return true;
 		return cli_has(restore->import.call, "in-place") &&
 		       text_list_has(field_text(json_object_get(vm, "backup"), "skip"), target);
 	}

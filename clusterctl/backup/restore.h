@@ -29,6 +29,7 @@ struct restore {
 	char *definition;		/* as the point has it */
 	char *original;			/* the same, if a peer's was changed before; or NULL */
 	const char *own;		/* the one in the record that gets the point; or NULL */
+	const json_t *waiting;		/* that record, if the VM waits for its disks; or NULL */
 	bool is_of_peer;
 	json_t *settings;		/* an object of texts */
 	struct restore_file files[IMPORT_COPIES_MAX];
@@ -92,6 +93,8 @@ void restore_say_lost_tpm(const struct restore *restore);
 /* Whether a VM of the daemon's list, or the point's VM, waits for its disks (cluster restore). */
 bool restore_vm_waits(const json_t *vm);
 bool restore_is_awaited(const struct restore *restore);
+/* The disk of a VM that waits, if it is in backup_skip and still exists; else NULL. */
+const json_t *restore_surviving_skipped_disk(const json_t *vm, const char *target);
 /* Whether an interrupted restore has given a VM that waits the files of that point. */
 bool restore_vm_has_point(const json_t *vm, const struct backup_point *point);
 /* False: a VM that waits has a point from after the cluster's restore. */

@@ -98,30 +98,11 @@ static const char *why_disk_is_left(const struct restore *restore, const Wire__D
 								 : NULL;
 }
 
-/* A skipped disk may have moved or got a snapshot since the point, which the record knows. */
-static const json_t *skipped_disk_today(const struct restore *restore, const char *target)
-{
-	const json_t *vm, *disk;
-	size_t v, d;
-
-	json_array_foreach(restore->import.vms, v, vm) {
-		if (!restore->own || !field_is(vm, "uuid", restore->found.point->uuid) ||
-		    !text_list_has(field_text(json_object_get(vm, "backup"), "skip"), target))
-			continue;
-		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), d,
-				   disk)
-			if (field_is(disk, "target", target) &&
-			    access(field_text(disk, "source"), F_OK) == 0)
-				return disk;
-	}
-	return NULL;
-}
-
 static void settle_other_disk(const struct restore *restore, struct foreign *foreign,
 			      const Wire__Disk *disk)
 {
 	const char *why = *disk->source ? why_disk_is_left(restore, disk) : NULL;
-	const json_t *today = skipped_disk_today(restore, disk->target);
+	const json_t *today = restore_surviving_skipped_disk(restore->waiting, disk->target);
 
 	if (today && !field_is(today, "source", disk->source)) {
 		ctl_say("%s: %s is kept, because it is in backup_skip", disk->target,

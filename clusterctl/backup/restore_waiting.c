@@ -70,6 +70,22 @@ static const json_t *recorded_disks(const json_t *vm)
 	return json_object_get(json_object_get(vm, "essence"), "disks");
 }
 
+/* It may have moved or got a snapshot since the point, which only the record knows. */
+const json_t *restore_surviving_skipped_disk(const json_t *vm, const char *target)
+{
+	const json_t *disk;
+	size_t i;
+
+	if (!restore_vm_waits(vm) ||
+	    !text_list_has(field_text(json_object_get(vm, "backup"), "skip"), target))
+		return NULL;
+	json_array_foreach(recorded_disks(vm), i, disk)
+		if (field_is(disk, "target", target) &&
+		    access(field_text(disk, "source"), F_OK) == 0)
+			return disk;
+	return NULL;
+}
+
 static bool disks_are_lost(const json_t *vm, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf merged = { 0 };
@@ -228,14 +244,17 @@ static int give_point(struct restore *restore, const json_t *vm)
 }
 
 /* The list of VMs has no definitions. */
-static bool define_with_record(struct restore *restore, struct ctl_error *ret_error)
+static bool define_with_record(struct restore *restore, const json_t *vm,
+			       struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *own = NULL;
 	bool ok = definition_get(restore->import.ctl, restore->import.name, &own, ret_error);
 
 	restore->own = own;
+	restore->waiting = vm;
 	ok = ok && restore_make_definition(restore, ret_error);
 	restore->own = NULL;
+	restore->waiting = NULL;
 	return ok;
 }
 
@@ -245,7 +264,7 @@ static bool prepare_point(struct restore *restore, const json_t *vm, struct ctl_
 
 	if (!disks_are_lost(vm, ret_error) ||
 	    (!is_named && !restore_old_cluster_has_ended(vm, restore->found.point, ret_error)) ||
-	    !define_with_record(restore, ret_error) ||
+	    !define_with_record(restore, vm, ret_error) ||
 	    !send_definition(restore, vm, true, ret_error))
 		return false;
 	for (size_t i = 0; i < restore->files_n; i++)

@@ -857,6 +857,25 @@ static void test_all_of_others(void)
 	argv_free(&texts);
 }
 
+#define SKIPS_VDB                                                                                  \
+	WAITS("web1", UUID, AFTER ",\"backup\":{\"skip\":\"vdb\"}",                                \
+	      LOST "},{\"target\":\"vdb\",\"format\":\"raw\",\"source\":\"@/data2/moved.raw\"")
+
+static void test_waiting_vm_keeps_skipped_disk(void)
+{
+	_cleanup_(json_decrefp) json_t *answer = NULL;
+
+	set_up();
+	PLAY(.line = "vm backup restore web1 --plan",
+	     .script = { CLUSTER(SKIPS_VDB), OWN_RECORD, MAY("vm-edit") },
+	     .err = "vdb: @/data2/web1/vdb-");
+	put("@/data2/moved.raw", "today");
+	answer = ANSWER(.line = "vm backup restore web1 --plan --json",
+			.script = { CLUSTER(SKIPS_VDB), OWN_RECORD, MAY("vm-edit") },
+			.err = "moved.raw is kept");
+	CU_ASSERT(defines(answer, "@/data2/moved.raw"));
+}
+
 UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_choice },
 	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
 	  { "in place", test_in_place }, { "other targets", test_other_targets },
@@ -864,4 +883,5 @@ UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_ch
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
 	  { "forged", test_forged }, { "remove", test_remove }, { "empty store", test_empty_store },
 	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
-	  { "all, of others", test_all_of_others })
+	  { "all, of others", test_all_of_others },
+	  { "waiting-vm-keeps-skipped-disk", test_waiting_vm_keeps_skipped_disk })
