@@ -142,7 +142,9 @@ static void end_stage(struct rekey_work *work, bool was_left_out)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (was_left_out && steps_stage_fits(work) && steps_catch_up(work, &why) < 0)
+	/* A later rekey that was refused, or a restore, may have replaced the record. */
+	if ((steps_stage_fits(work) ? was_left_out : ring_key_file_is_new(work->stage)) &&
+	    steps_catch_up(work, &why) < 0)
 		fprintf(stderr, "this node still accepts the old keys: %s\n", buf_str(&why));
 	else if (files_remove(PKI_REKEY_FILE) == 0)
 		json_decref(steal_ptr(work->stage));

@@ -142,6 +142,16 @@ static int write_key(const char *age, json_t *stage, struct buf *why)
 		       ?: stage_write_file(RING_KEY_FILE, &key, 0400, why);
 }
 
+bool ring_key_file_is_new(const json_t *stage)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	json_auto_t *now = json_object();
+
+	return stage_take_file(now, RING_KEY_NAME, RING_KEY_FILE, &why) == 0 &&
+	       json_equal(json_object_get(now, RING_KEY_NAME),
+			  json_object_get(json_object_get(stage, "new"), RING_KEY_NAME));
+}
+
 static void reload_ring(struct ring_key *ring)
 {
 	corosync_cfg_handle_t handle;

@@ -37,5 +37,7 @@ int ring_key_check(struct buf *why);
 void ring_key_want(struct ring_key *ring, const char *age, json_t *stage, uint32_t self,
 		   uint64_t members);
 void ring_key_end(struct ring_key *ring);
+/* Whether Corosync's file has the new key of that stage, which may be NULL. */
+bool ring_key_file_is_new(const json_t *stage);
 
 #endif

@@ -61,8 +61,9 @@ static int check_clock(const struct rekey_work *work, struct buf *why)
 
 	if (apart_ms < CLOCKS_APART_MS)
 		return 0;
-	return backup_fail(why, -ETIME, "its clock is %s away from the time of the request: check "
-			   "the clocks of all nodes, and repeat the command",
+	return backup_fail(why, -ETIME, "its clock is %s away from the time of the request: "
+			   "unless the node was down for that long, correct the nodes' clocks; "
+			   "then repeat the command",
 			   text_format_ms(time, apart_ms));
 }
 

@@ -118,6 +118,8 @@ static bool say_steps_left(struct ctl *ctl, const json_t *view, json_t **ret,
 	add_other_keys(view, status, steps);
 	if (!add_passwords(ctl, steps, ret_error))
 		return false;
+	ADD(steps, "If you keep a copy of secret.key for the files of cluster backup FILE, save "
+	    "the new one as well.");
 	ADD(steps, "Take removed servers off your NFS exports and arrays, and change any SSH keys, "
 	    "display passwords and libvirt secrets that they had.");
 	ctl_say("The keys were replaced. These steps are yours, unless you have done them since:");

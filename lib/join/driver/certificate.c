@@ -354,7 +354,10 @@ bool certificate_has_key(const struct buf *pem, const struct buf *key_pem)
 	       memcmp(ids[0], ids[1], size) == 0;
 }
 
-/* The identifiers of the keys are set when it is signed. */
+/*
+ * The identifiers of the keys are set when it is signed. libvirt refuses the key usage that
+ * certtool gives to an elliptic key, and accepts a certificate without any.
+ */
 static int copy_extensions(gnutls_x509_crt_t from, gnutls_x509_crt_t to)
 {
 	int error = 0;
@@ -367,6 +370,7 @@ static int copy_extensions(gnutls_x509_crt_t from, gnutls_x509_crt_t to)
 		error = gnutls_x509_crt_get_extension_info(from, i, oid, &(size_t){ sizeof(oid) },
 							   &is_critical);
 		if (error < 0 || strcmp(oid, GNUTLS_X509EXT_OID_SUBJECT_KEY_ID) == 0 ||
+		    strcmp(oid, GNUTLS_X509EXT_OID_KEY_USAGE) == 0 ||
 		    strcmp(oid, GNUTLS_X509EXT_OID_AUTHORITY_KEY_ID) == 0)
 			continue;
 		error = gnutls_x509_crt_get_extension_data2(from, i, &data)

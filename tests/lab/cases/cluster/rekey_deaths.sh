@@ -34,18 +34,26 @@ for stage in "${stages[3]}" "${stages[5]}"; do
 	keys_are_new "$old"
 done
 
-note "a node is given up midway, and returns after the end"
-rekey_until n3 "${stages[5]}"
-lab kill n3
-until_true "n3 is away" lost_or_off n3
-has "the status" 'waiting for n3' "$(ctl status || true)"
-refused 1 'being replaced' ctl node add n4 --address 10.77.0.4
-done_ ctl node confirm-dead n3 --yes n3-is-off
-done_ ctl node set n3 gone=yes
-until_true "the others have finished" rekey_is_done
-has "the steps that are left" 'n3 dropped out midway' "$(ctl cluster rekey --status 2>&1)"
-boot_all
-keys_are_new "$old"
+for later in nothing refusal; do
+	note "a node is given up midway, and returns after the end; in between comes: $later"
+	rekey_until n3 "${stages[5]}"
+	lab kill n3
+	until_true "n3 is away" lost_or_off n3
+	has "the status" 'waiting for n3' "$(ctl status || true)"
+	refused 1 'being replaced' ctl node add n4 --address 10.77.0.4
+	done_ ctl node confirm-dead n3 --yes n3-is-off
+	done_ ctl node set n3 gone=yes
+	until_true "the others have finished" rekey_is_done
+	has "the steps that are left" 'n3 dropped out midway' "$(ctl cluster rekey --status 2>&1)"
+	if [[ $later == refusal ]]; then
+		lab exec n2 mount --bind /bin/false /usr/sbin/corosync
+		refused 1 'no key was replaced' ctl cluster rekey --yes
+		lab exec n2 umount /usr/sbin/corosync
+	fi
+	boot_all
+	until_true "n3 has caught up" has_no_stage n3
+	equal "its keys" "$(keys_of n1)" "$(keys_of n3)"
+done
 done_ ctl vm migrate stays n3 --live
 equal "boots of the guest" 1 "$(boots stays)"
 no_wrong_fence
