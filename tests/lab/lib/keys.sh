@@ -7,11 +7,13 @@ keys_of() { # NODE
 		/etc/pki/qemu/ca-cert.pem
 }
 rekey_is_done() { ctl cluster rekey --status --json | field 'd["state"] + d["text"]' | tee /dev/stderr | grep -x 'done' >/dev/null; }
+# A node that boots before it is fenced is switched off again.
+all_have_rekeyed() { all_are_on_and_up && rekey_is_done; }
 has_no_stage() { lab exec "$1" test ! -e /etc/clusterd/rekey.key; }
 
 keys_are_new() { # OLD KEYS
 	local node new
-	until_true "the rekey is done" rekey_is_done
+	until_true "the rekey is done" all_have_rekeyed
 	for node in $(nodes); do
 		until_true "$node has tidied up" has_no_stage "$node"
 		: "${new:=$(keys_of "$node")}"

@@ -61,3 +61,15 @@ lab exec n2 umount "$agent"
 done_ ctl cluster rekey --yes
 keys_are_new "$old"
 until_true "no problem is left" problems_are ''
+
+note "one of two nodes dies between the change of Corosync's file and the reload"
+add_on stays n1
+old=$(keys_of n1)
+may_fence n2
+at_stage n2 '"switched"' true &
+done_ ctl cluster rekey --yes --no-wait
+wait $!
+lab kill n2
+until_true "n2 is fenced" node_is n2 off
+keys_are_new "$old"
+equal "boots of the guest" 1 "$(boots stays)"
