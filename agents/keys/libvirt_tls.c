@@ -98,8 +98,8 @@ static bool systemctl(const char *verb, const char *daemon, const char *ending)
 /* libvirt does not start with a certificate that has expired, or that does not fit its key. */
 static void start_failed_units(void)
 {
-	static const char *const endings[] = { ".socket", "-ro.socket", "-admin.socket",
-					       "-tls.socket", ".service" };
+	/* Any client starts the service, and systemd gives a running service no further socket. */
+	static const char *const endings[] = { "-tls.socket", ".service" };
 
 	for (size_t d = 0; d < ARRAY_SIZE(daemons); d++) {
 		if (!systemctl("is-failed", daemons[d], ".service"))
