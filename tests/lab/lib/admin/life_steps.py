@@ -323,8 +323,8 @@ class Migrate(Step):
         super().do(world, before, with_plan)
 
     def effect(self, before, after):
-        node = self.args["to"] or (self.plan and self.plan.status == 0 and self.plan.data.get("node"))
-        return {"node": node} if node else {}
+        """The cluster's own choice follows the nodes' load, which may be reported anew after the plan."""
+        return {"node": self.args["to"]} if self.args["to"] else {}
 
     def judge(self, world, model, before, after):
         was, now = before.vm(self.vm), after.vm(self.vm)
