@@ -22,6 +22,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/command/channel.c \
 	%D%/control/command/maintain.c \
 	%D%/control/command/rekey.c \
+	%D%/control/command/vm_apply.c \
 	%D%/control/feed.c \
 	%D%/control/feed.h \
 	%D%/control/helpers.c \

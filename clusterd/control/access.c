@@ -51,7 +51,7 @@ static const struct operation {
 	{ "vm_cancel", { "name" } },
 	{ "node_drain", { "name", "for_s", "shutdown" } },
 	{ "node_resume", { "name", "failback" } },
-	{ "fence_test", { "name", "node" } },
+	{ "fence_test", { "name", "node", "on" } },
 	{ "balance_pause", { "for_s", "reason", "resume" } },
 };
 

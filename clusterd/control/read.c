@@ -240,6 +240,19 @@ static int page_events(struct read_request *reading, const struct view_source *s
 	return 0;
 }
 
+static json_t *setting_range(const struct setting *setting)
+{
+	json_t *choices = setting->kind == SETTING_BOOL ? json_pack("[s,s]", "yes", "no")
+							: json_array();
+	bool is_number = setting->kind == SETTING_NUMBER;
+
+	for (const char *const *word = setting->words; word && *word; word++)
+		json_array_append_new(choices, json_string(*word));
+	return json_pack("{s:o,s:I,s:I}", "choices", choices,
+			 "min", is_number ? (json_int_t)setting->min : 0,
+			 "max", is_number ? (json_int_t)setting->max : 0);
+}
+
 static int page_settings(struct read_request *reading, const struct view_source *source,
 			 json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
 {
@@ -261,6 +274,8 @@ static int page_settings(struct read_request *reading, const struct view_source 
 						      "preset", set && set->is_preset,
 						      "unit", settings[i].unit,
 						      "help", settings[i].help));
+		json_object_update_new(json_array_get(list, json_array_size(list) - 1),
+				       setting_range(&settings[i]));
 	}
 	*ret_data = list;
 	*ret_last = true;

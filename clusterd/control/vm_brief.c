@@ -5,10 +5,15 @@
 #include "api/sentences.h"
 #include "base/cleanup.h"
 #include "base/digest.h"
+#include "base/mem.h"
 #include "clusterd/control/power_loss.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view/guest.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/trouble/guest_facts.h"
+#include "clusterd/core/volume/volume.h"
+
+enum { ADDRESSES_MAX = 4 };
 
 static const Wire__Essence *hardware_of(const Wire__Vm *vm)
 {
@@ -53,7 +58,7 @@ static bool guest_runs(const struct view_source *source, const Wire__Vm *vm)
 static const struct view_field watched_fields[] = {
 	{ "id" }, { "name" }, { "state" }, { "last_known" }, { "wanted" }, { "owner_name" },
 	{ "from_name" }, { "to_name" }, { "op" }, { "tags" }, { "is_template" }, { "unmanaged" },
-	{ "seen_reason" }, { "tries" },
+	{ "seen_reason" }, { "tries" }, { "pending_restart" },
 	{ "detail", TEXT, "the detail that `clusterctl vm list` shows for it", view_added },
 	{ "memory_mib", NUMBER, "its current memory", view_added },
 	{ "vcpus", NUMBER, "its current number of vCPUs", view_added },
@@ -66,6 +71,16 @@ static const struct view_field watched_fields[] = {
 	{ "runs", BOOLEAN,
 	  "its guest is running or migrating, even if clusterd is down on its node",
 	  view_added },
+	{ "started_ms", NUMBER, "when it last started; 0: it is off, or that is unknown",
+	  view_added },
+	{ "os", TEXT, "the operating system that its guest reports", view_added },
+	{ "addresses", TEXTS, "the first four addresses that its guest reports", view_added },
+	{ "volumes", TEXTS, "the volumes of its disks, without those of CDs", view_added },
+	{ "networks", TEXTS, "the bridges and networks of its cards, as `br0` or `br0/VLAN`",
+	  view_added },
+	{ "backup_schedule", TEXT, "its setting `backup`; `\"\"`: it is not set", view_added },
+	{ "backup_keep", TEXT, "its setting `backup_keep`; `\"\"`: it is not set", view_added },
+	{ "backup_store", TEXT, "its setting `backup_to`; `\"\"`: it is not set", view_added },
 	{ 0 },
 };
 const struct view_table view_vm_watched = { "Brief VM", &wire__vm__descriptor, watched_fields,
@@ -89,6 +104,58 @@ json_t *vm_brief_for_health(const struct view_source *source, const Wire__Vm *vm
 	return json;
 }
 
+static const Wire__GuestFacts *brief_guest(const struct view_source *source, const Wire__Vm *vm)
+{
+	static const Wire__GuestFacts nothing = WIRE__GUEST_FACTS__INIT;
+
+	if (derived_vm_at_rest(vm))
+		return &nothing;
+	return guest_facts_of(source->busy.loads, vm) ?: &nothing;
+}
+
+static void brief_list_once(json_t *list, const char *text)
+{
+	if (*text && !field_lists(list, text))
+		json_array_append_new(list, json_string(text));
+}
+
+/* These fields spare the tree and the tables of the web page a request for each VM. */
+static void brief_add_lists(const struct view_source *source, const Wire__Vm *vm, json_t *json)
+{
+	json_t *addresses = json_array(), *volumes = json_array(), *networks = json_array();
+	const Wire__GuestFacts *guest = brief_guest(source, vm);
+	const Wire__Essence *has = hardware_of(vm);
+
+	for (size_t i = 0; i < guest->n_addresses && i < ADDRESSES_MAX; i++)
+		brief_list_once(addresses, guest->addresses[i]->address);
+	for (size_t i = 0; i < has->n_disks; i++) {
+		const Wire__Volume *volume = volume_of_path(source->state, has->disks[i]->source);
+
+		if (volume && !has->disks[i]->cdrom)
+			brief_list_once(volumes, volume->name);
+	}
+	for (size_t i = 0; i < has->n_nics; i++) {
+		const Wire__Nic *nic = has->nics[i];
+		_cleanup_(freep) char *tagged = mem_printf("%s/%u", nic->source, nic->vlan);
+
+		brief_list_once(networks, nic->vlan ? tagged : nic->source);
+	}
+	json_object_set_new(json, "addresses", addresses);
+	json_object_set_new(json, "volumes", volumes);
+	json_object_set_new(json, "networks", networks);
+}
+
+static void brief_add_policy(const struct view_source *source, const Wire__VmBackup *backup,
+			     json_t *json)
+{
+	const Wire__Volume *store =
+		state_get(source->state, WIRE__TABLE__TABLE_VOLUME, backup->store);
+
+	view_set_text(json, "backup_schedule", backup->schedule);
+	view_set_text(json, "backup_keep", backup->keep);
+	view_set_text(json, "backup_store", store ? store->name : "");
+}
+
 json_t *vm_brief_of(const struct view_source *source, const Wire__Vm *vm, const json_t *for_health)
 {
 	const json_t *protected = json_object_get(for_health, "protected");
@@ -108,6 +175,10 @@ json_t *vm_brief_of(const struct view_source *source, const Wire__Vm *vm, const 
 	view_set_bool(json, "power_loss", field_true(protected, "power_loss"));
 	view_set_number(json, "backup_ms", has_backup ? vm->backup->last->at_ms : 0);
 	view_set_bool(json, "runs", guest_runs(source, vm));
+	view_set_number(json, "started_ms", derived_vm_at_rest(vm) ? 0 : vm->booted_ms);
+	view_set_text(json, "os", brief_guest(source, vm)->os);
+	brief_add_policy(source, vm->backup ?: &(Wire__VmBackup)WIRE__VM_BACKUP__INIT, json);
+	brief_add_lists(source, vm, json);
 	return json;
 }
 
@@ -126,10 +197,14 @@ static uint64_t add_text(uint64_t digest, const char *text)
 uint64_t vm_brief_digest(const struct view_source *source, const Wire__Vm *vm)
 {
 	uint64_t digest = add_text(digest_start(), derived_vm_state(source, vm));
+	const Wire__GuestFacts *guest = brief_guest(source, vm);
 	struct derived_retry retry;
 	char text[JUDGE_WHY_SIZE];
 	enum protection protection = protect_judge(source, vm, text, sizeof(text));
 
+	digest = add_text(digest, guest->os);
+	for (size_t i = 0; i < guest->n_addresses && i < ADDRESSES_MAX; i++)
+		digest = add_text(digest, guest->addresses[i]->address);
 	digest = add_text(digest, derived_vm_last_known(source, vm));
 	digest = add_text(digest, derived_name(source->state, vm->owner));
 	digest = digest_add_u64(digest, 2U * source->standing.open + guest_runs(source, vm));

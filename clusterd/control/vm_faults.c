@@ -12,6 +12,7 @@
 #include "clusterd/core/vm/follow.h"
 #include "clusterd/core/vm/mtu.h"
 #include "clusterd/core/vm/pins.h"
+#include "clusterd/core/vm/revision.h"
 #include "domain/boot_medium.h"
 #include "domain/pinned_cpus.h"
 #include "messages/arbiter.h"
@@ -196,11 +197,10 @@ static char *preference_warning(const struct state *state, const Wire__Vm *vm,
 
 char *vm_faults_warning_of(const struct state *state, const Wire__Command *command)
 {
-	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_SET
-				     ? state_vm_named(state, command->vm_set->name)
-				     : NULL;
+	const Wire__VmSet *set = vm_settings_in(command);
+	const Wire__Vm *vm = set ? state_vm_named(state, set->name) : NULL;
 
-	return vm ? preference_warning(state, vm, command->vm_set) : NULL;
+	return vm ? preference_warning(state, vm, set) : NULL;
 }
 
 void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)

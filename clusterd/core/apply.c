@@ -351,6 +351,8 @@ void apply_op_end(struct apply *apply, uint64_t id, Wire__Operation__Outcome out
 	va_end(args);
 	op->outcome = outcome;
 	op->ended_ms = apply->command->time_ms;
+	/* A device that was not saved must not leave its secret on record. */
+	record_message((ProtobufCMessage **)&op->trial, NULL);
 	record_text(&op->text, text);
 	free(text);
 	apply_commit(apply, op);
@@ -405,6 +407,8 @@ void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next)
 		apply_broken(apply, vm, why);
 		return;
 	}
+	if (vm->phase == WIRE__VM__PHASE__STARTING && apply_has(apply, FEATURE_UPTIME))
+		vm->booted_ms = apply->command->time_ms;
 	vm_from_op(vm, &op);
 	vm->since_ms = apply->command->time_ms;
 	if (!vm_phase_moving(next))
@@ -494,7 +498,10 @@ static void dispatch_command(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_CLUSTER_NONE);
 		return;
 	}
-	handlers[body](apply);
+	if (apply->command->also)
+		apply_vm_also(apply, handlers[body]);
+	else
+		handlers[body](apply);
 	/* Each thing that can be cancelled has its own handler, and none names the user. */
 	if (body == WIRE__COMMAND__BODY_VM_CANCEL && apply->code == WIRE__VERDICT__CODE__OK)
 		apply_vm_tell_who(apply,
@@ -534,16 +541,20 @@ static void note_beyond(struct apply *apply)
 static void carry_out_whole(struct apply *apply)
 {
 	size_t persists_n = apply->update->persists_n;
+	bool undoes;
 
 	state_begin(apply->state);
 	dispatch_command(apply);
 	note_beyond(apply);
-	state_end(apply->state, apply->broken[0] != '\0');
-	if (!apply->broken[0])
+	undoes = apply->broken[0] ||
+		 (apply->command->also && apply->code != WIRE__VERDICT__CODE__OK);
+	state_end(apply->state, undoes);
+	if (!undoes)
 		return;
 	update_persist_cut(apply->update, persists_n);
 	apply->op = apply->id = 0;
-	tell_broken(apply);
+	if (apply->broken[0])
+		tell_broken(apply);
 }
 
 static Wire__Verdict *verdict_of(const struct apply *apply)

@@ -52,6 +52,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/executor.h \
 	%D%/executor_private.c \
 	%D%/executor_private.h \
+	%D%/fencing/apply_device_call.c \
 	%D%/fencing/exec_stand_by.c \
 	%D%/leader.c \
 	%D%/leader.h \
@@ -226,6 +227,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/affinity.c \
 	%D%/vm/affinity.h \
 	%D%/vm/apply_accept.c \
+	%D%/vm/apply_also.c \
 	%D%/vm/apply_definition.c \
 	%D%/vm/apply_drain.c \
 	%D%/vm/apply_hotplug.c \
@@ -270,6 +272,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/identity.c \
 	%D%/vm/identity.h \
 	%D%/vm/leader_uplink.c \
+	%D%/vm/revision.c \
+	%D%/vm/revision.h \
 	%D%/vm/stuck_move.h \
 	%D%/vm/template.c \
 	%D%/vm/template.h \

@@ -167,7 +167,7 @@ static Wire__Verdict__Code prepare_test(struct core *core, Wire__FenceTest *test
 	for (uint32_t id = 1; test->executor == node && id <= 64; id++)
 		if (id != node && core_is_ready(core, id) && state_node(core->state, id))
 			test->executor = id;
-	if (test->executor != node)
+	if (test->executor != node || test->on)
 		return WIRE__VERDICT__CODE__OK;
 	snprintf(why, size, MSG_REQUEST_TEST_NO_OTHER, test->name, node_name(core->state, node));
 	return WIRE__VERDICT__CODE__NOT_READY;

@@ -508,3 +508,13 @@ void domain_edit_spare_ports(struct hardware *hardware)
 		dom_set_attr(port, "model", "pcie-root-port");
 	}
 }
+
+bool domain_edit_is_target(const char *text)
+{
+	size_t len = strlen(text);
+
+	return (strncmp(text, "vd", 2) == 0 || strncmp(text, "sd", 2) == 0 ||
+		strncmp(text, "hd", 2) == 0) &&
+	       len >= 3 && len <= 4 &&
+	       strspn(text + 2, "abcdefghijklmnopqrstuvwxyz") == len - 2;
+}

@@ -59,6 +59,8 @@ bool domain_edit_same(const struct hardware *a, const struct hardware *b, hardwa
 void domain_edit_remove(struct hardware *hardware, hardware_kind kind, const char *name);
 
 enum { HARDWARE_TARGET_SIZE = 8 };
+/* Whether a new disk can have that target, such as "vda": the kind of its bus, and which one. */
+bool domain_edit_is_target(const char *text);
 
 /* Makes "vda" "vdb", and "vdz" "vdaa". False: it is the last one of its bus, and stays. */
 bool domain_edit_next_target(char target[HARDWARE_TARGET_SIZE]);

@@ -57,6 +57,10 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/survive.h \
 	%D%/keys.def \
 	%D%/keys.h \
+	%D%/spec.def \
+	%D%/spec.h \
+	%D%/device_call.def \
+	%D%/device_call.h \
 	%D%/tuning.def \
 	%D%/tuning.h \
 	%D%/vm.def \

@@ -29,6 +29,8 @@ static const struct limit limits[] = {
 	{ "VmEdit", "xml", WIRE_XML_MAX, 0, true },
 	{ "VmLive", "xml", WIRE_XML_MAX, 0, true },
 	{ "VmChange", "xml", WIRE_XML_MAX, 0, true },
+	{ "Told", "details", WIRE_TEXT_MAX, 0, false },
+	{ "VmChange", "failure", WIRE_TEXT_MAX, 0, true },
 	{ "SnapshotAsk", "xml", WIRE_XML_MAX, 0, true },
 	{ "SnapshotStep", "xml", WIRE_XML_MAX, 0, true },
 	{ "DiskMoveStep", "xml", WIRE_XML_MAX, 0, true },

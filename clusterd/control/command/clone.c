@@ -35,10 +35,12 @@ static void inherit_settings(const struct command_builder *builder, const Wire__
 
 int command_take_origin(struct command_builder *builder, Wire__VmAdd *add)
 {
-	static const char *const keys[] = { "vm", "generation", "digest", "chains", NULL };
+	static const char *const keys[] = { "vm", "generation", "digest", "chains",
+					    "from_snapshot", NULL };
 	struct command_builder inner = *builder;
 	const Wire__Vm *source;
 	const json_t *generation;
+	bool from_snapshot = false;
 	int error;
 
 	inner.request = json_object_get(builder->request, "clone_of");
@@ -57,6 +59,9 @@ int command_take_origin(struct command_builder *builder, Wire__VmAdd *add)
 		error = command_take_id(&inner, "vm", &add->origin->vm);
 	if (!error)
 		error = command_take_id(&inner, "digest", &add->origin->digest);
+	if (!error)
+		error = command_take_bool(&inner, "from_snapshot", &from_snapshot);
+	add->origin->from_snapshot = from_snapshot;
 	source = error ? NULL : state_vm(builder->source->state, add->origin->vm);
 	if (source)
 		inherit_settings(builder, source, add->vm);

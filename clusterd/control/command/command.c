@@ -215,7 +215,7 @@ static int check_names(struct command_builder *builder, const Wire__Param *chang
 	return 0;
 }
 
-static int check_changes(struct command_builder *builder, const Wire__VmSet *set)
+int command_check_vm_settings(struct command_builder *builder, const Wire__VmSet *set)
 {
 	int error = 0;
 
@@ -255,7 +255,11 @@ static int make_command(struct command_builder *builder)
 	if (builder->command->body_case == WIRE__COMMAND__BODY__NOT_SET)
 		return REFUSE(builder, "bad-request", MSG_REQUEST_COMMAND_EMPTY, name);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_VM_SET)
-		return check_changes(builder, builder->command->vm_set);
+		return command_check_vm_settings(builder, builder->command->vm_set);
+	/* Only fence-add and fence-set check the parameters of a device, and seal its secret. */
+	if (builder->command->body_case == WIRE__COMMAND__BODY_FENCE_TEST &&
+	    builder->command->fence_test->trial)
+		return REFUSE(builder, "bad-request", MSG_REQUEST_KEY_UNKNOWN, name, "trial");
 	if (builder->command->body_case == WIRE__COMMAND__BODY_MAINTAIN_ASK)
 		return command_check_maintain(builder, builder->command->maintain_ask);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_REKEY_BEGIN)
@@ -305,6 +309,7 @@ static const struct {
 	{ "vm-cd-insert", command_cd_insert },
 	{ "vm-cd-eject", command_cd_eject }, { "vm-boot", command_vm_boot },
 	{ "vm-discard-edit", command_discard_edit },
+	{ "vm-apply", command_vm_apply },
 	{ "vm-disk-move", command_disk_move },
 	{ "vm-snapshot-add", command_snapshot_add },
 	{ "vm-snapshot-remove", command_snapshot_remove },

@@ -17,17 +17,6 @@
 
 #define DISK WIRE__DOM_CHANGE__KIND__DISK
 
-/* "vda": the kind of its bus, and which one. */
-static bool is_target(const char *text)
-{
-	size_t len = strlen(text);
-
-	return (strncmp(text, "vd", 2) == 0 || strncmp(text, "sd", 2) == 0 ||
-		strncmp(text, "hd", 2) == 0) &&
-	       len >= 3 && len <= 4 &&
-	       strspn(text + 2, "abcdefghijklmnopqrstuvwxyz") == len - 2;
-}
-
 static const Wire__Disk *disk_by_target(const Wire__Essence *essence, const char *target)
 {
 	for (size_t i = 0; essence && i < essence->n_disks; i++)
@@ -83,7 +72,7 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 		return REFUSE(builder, "invalid", MSG_VM_DISK_PATH, ret->path);
 	if (strcmp(ret->format, "raw") != 0 && strcmp(ret->format, "qcow2") != 0)
 		return REFUSE(builder, "invalid", MSG_VM_DISK_FORMAT, ret->format);
-	if (!is_target(ret->target))
+	if (!domain_edit_is_target(ret->target))
 		return REFUSE(builder, "invalid", MSG_VM_DISK_TARGET, ret->target);
 	if (domain_edit_find(changing->hardware, DISK, ret->target, NULL))
 		return REFUSE(builder, "exists", MSG_VM_HAS_TARGET, changing->vm->name,

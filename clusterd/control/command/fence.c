@@ -173,10 +173,25 @@ int command_fence_agent(struct command_builder *builder, const char *agent)
 		      node ? node->name : MSG_FENCE_THIS_NODE);
 }
 
+int command_fence_trial(struct command_builder *builder)
+{
+	Wire__Command *command = builder->command;
+	Wire__FenceTest *test;
+
+	if (!command_given(builder, "try"))
+		return 0;
+	test = wire_new(&wire__fence_test__descriptor);
+	test->trial = command->fence_add;
+	wire_set(&test->name, test->trial->fence->name);
+	command->body_case = WIRE__COMMAND__BODY_FENCE_TEST;
+	command->fence_test = test;
+	return command_find_node(builder, command_text(builder, "try"), &test->node);
+}
+
 int command_fence_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "agent", "params", "targets", "secret",
-					    "timeout_s", NULL };
+					    "timeout_s", "try", NULL };
 	Wire__FenceAdd *add = wire_new(&wire__fence_add__descriptor);
 	Wire__Fence *fence = add->fence = wire_new(&wire__fence__descriptor);
 	const char *name = NULL, *agent = NULL, *secret = NULL;
@@ -202,6 +217,7 @@ int command_fence_add(struct command_builder *builder)
 		error = command_fence_agent(builder, agent);
 	if (!error)
 		error = command_fence_secret(builder, &secret);
-	return error || !secret ? error
-				: command_seal(builder, fence->name, secret, &fence->secret);
+	if (!error && secret)
+		error = command_seal(builder, fence->name, secret, &fence->secret);
+	return error ?: command_fence_trial(builder);
 }

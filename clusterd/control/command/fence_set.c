@@ -207,7 +207,7 @@ static int find_device(struct command_builder *builder, const Wire__Fence **ret)
 int command_fence_set(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "params", "targets", "secret", "timeout_s",
-					    NULL };
+					    "try", NULL };
 	const Wire__Fence *record = NULL;
 	Wire__FenceAdd *add;
 	int error = command_only_keys(builder, keys);
@@ -232,5 +232,7 @@ int command_fence_set(struct command_builder *builder)
 		error = command_take_number(builder, "timeout_s", &add->fence->timeout_s);
 	if (!error)
 		error = command_fence_agent(builder, add->fence->agent);
-	return error ? error : change_secret(builder, add->fence);
+	if (!error)
+		error = change_secret(builder, add->fence);
+	return error ?: command_fence_trial(builder);
 }

@@ -43,4 +43,11 @@ int hardware_change_unplug(struct hardware_change *changing, hardware_kind kind,
 /* Adds to the settings that the device of a running guest gets. */
 void hardware_order_setting(Wire__DomChange *how, const char *key, const char *value);
 
+/*
+ * Completes the order for a new or changed card from the definition, which it may spoil. keys: the
+ * names of the settings that change.
+ */
+void hardware_order_card(struct hardware_change *changing, Wire__DomChange *how,
+			 const json_t *keys);
+
 #endif

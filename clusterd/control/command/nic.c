@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/text.h"
 #include "clusterd/core/vm/identity.h"
 #include "domain/device/nic.h"
@@ -18,24 +19,13 @@
 
 /* ---------------------------------------------------------------- addresses */
 
-static bool is_mac(const char *text)
-{
-	static const char form[] = "xx:xx:xx:xx:xx:xx";
-
-	for (size_t i = 0; i < sizeof(form) - 1; i++)
-		if (form[i] == 'x' ? !text[i] || !strchr("0123456789abcdefABCDEF", text[i])
-				   : text[i] != ':')
-			return false;
-	return !text[sizeof(form) - 1];
-}
-
 /* Two cards with one address disturb each other. */
 static int check_mac(const struct hardware_change *changing, const char *mac)
 {
 	struct command_builder *builder = changing->builder;
 	const Wire__Vm *other = identity_mac_owner(builder->source->state, mac, changing->vm->id);
 
-	if (!is_mac(mac))
+	if (!nic_is_mac(mac))
 		return REFUSE(builder, "invalid", MSG_VM_MAC_INVALID, mac);
 	if (identity_has_mac(changing->vm->essence, mac))
 		other = changing->vm;
@@ -168,19 +158,20 @@ static int take_new_nic(struct hardware_change *changing, char free_mac[DOMAIN_M
 }
 
 /* A card for a VLAN arrives with its link down; the agent raises it once the tap is in there. */
-static void nic_order_arrival(struct hardware_change *changing, const char *mac,
+static void nic_order_arrival(struct hardware_change *changing, Wire__DomChange *how,
 			      const struct nic_settings *wanted)
 {
+	const char *mac = how->device;
 	const struct nic_settings then = { .has_vlan = true, .vlan = wanted->vlan,
 					   .link = wanted->link };
 	_cleanup_(buf_free) struct buf xml = { 0 };
 
-	nic_order_settings(changing->change->how, &then);
+	nic_order_settings(how, &then);
 	if (!wanted->vlan)
 		return;
 	nic_change_definition(changing, mac, &(struct nic_settings){ .link = NIC_LINK_DOWN });
 	domain_edit_find(changing->hardware, NIC, mac, &xml);
-	wire_set(&changing->change->how->xml, buf_str(&xml));
+	wire_set(&how->xml, buf_str(&xml));
 }
 
 int command_nic_add(struct command_builder *builder)
@@ -212,7 +203,7 @@ int command_nic_add(struct command_builder *builder)
 	if (!error)
 		error = hardware_change_plug(&changing, NIC, nic.mac);
 	if (!error && changing.change->how && command_has_feature(builder, FEATURE_DEVICE_SETTINGS))
-		nic_order_arrival(&changing, nic.mac, &wanted);
+		nic_order_arrival(&changing, changing.change->how, &wanted);
 	return error;
 }
 
@@ -323,4 +314,20 @@ int command_nic_remove(struct command_builder *builder)
 		   hardware_change_waits(&changing) ? MSG_VM_NIC_REMOVED_NEXT : MSG_VM_NIC_REMOVED,
 		   mac);
 	return hardware_change_unplug(&changing, NIC, mac);
+}
+
+void hardware_order_card(struct hardware_change *changing, Wire__DomChange *how,
+			 const json_t *keys)
+{
+	struct nic_settings defined, wanted = { 0 };
+
+	if (!domain_nic_read(changing->hardware, how->device, &defined))
+		return;
+	if (how->kind == NIC)
+		return nic_order_arrival(changing, how, &defined);
+	if (defined.source && (field_lists(keys, "bridge") || field_lists(keys, "network")))
+		wanted.kind = defined.kind;
+	wanted.has_vlan = field_lists(keys, "vlan");
+	wanted.has_rate = field_lists(keys, "rate");
+	nic_order_change(how, &wanted, &defined);
 }

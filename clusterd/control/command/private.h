@@ -58,6 +58,11 @@ int command_need_feature(struct command_builder *builder, enum feature feature);
 /* The same for a setting of a VM, if that needs one. */
 int command_check_vm_key(struct command_builder *builder, const char *key, const char *value);
 
+/* The same for all settings of a command. It also refuses a node that is named twice. */
+int command_check_vm_settings(struct command_builder *builder, const Wire__VmSet *set);
+/* Adds the keys "set" and "revision" to the command's `also`, for the VM of that name. */
+int command_take_settings(struct command_builder *builder, const char *name);
+
 /* The VM that "name" names. */
 int command_take_vm(struct command_builder *builder, const Wire__Vm **ret);
 /*
@@ -81,6 +86,8 @@ int command_fence_target(struct command_builder *builder, const json_t *json,
 			 Wire__FenceTarget *target);
 int command_fence_secret(struct command_builder *builder, const char **ret_secret);
 int command_fence_agent(struct command_builder *builder, const char *agent);
+/* With the key "try", turns the command that saves a device into one that only tests it. */
+int command_fence_trial(struct command_builder *builder);
 
 /* The "secret" that comes beside a command; only those about volumes have one. */
 int command_volume_secret(struct command_builder *builder);
@@ -93,6 +100,7 @@ int command_check_setting(struct command_builder *builder, const Wire__SettingSe
 /* These build the command of a request, one for each verb. */
 int command_vm_add(struct command_builder *builder);
 int command_vm_edit(struct command_builder *builder);
+int command_vm_apply(struct command_builder *builder);
 int command_vm_rename(struct command_builder *builder);
 int command_vm_size(struct command_builder *builder);
 int command_disk_add(struct command_builder *builder);

@@ -268,7 +268,7 @@ int command_vm_add(struct command_builder *builder)
 					    "possible_owners", "preferred_owners",
 					    "stop_timeout_s", "apart", "spread", "together",
 					    "near", "after", "ready", "tags", "notes", "keep_names",
-					    "template", "clone_of", "os", "away", NULL };
+					    "template", "clone_of", "os", "away", "set", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
@@ -301,7 +301,9 @@ int command_vm_add(struct command_builder *builder)
 	wire_set(&add->vm->uuid, domain_uuid(domain));
 	add->vm->xml = canonical_xml(domain);
 	add->vm->essence = wire_dup(&domain_essence(domain)->base);
-	return command_take_chains(builder, add->vm->essence);
+	if (command_given(builder, "set"))
+		error = command_take_settings(builder, add->vm->name);
+	return error ?: command_take_chains(builder, add->vm->essence);
 }
 
 /*

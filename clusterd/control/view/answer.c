@@ -7,6 +7,7 @@
 #include "base/base32.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "validate/check.h"
 
 static const struct view_field lun_fields[] = {
 	{ "wwid", TEXT, "its wwid" },
@@ -83,8 +84,38 @@ const struct view_table view_answer = { "Answer of a node", &wire__seen__descrip
 
 /* ---------------------------------------------------------------- validation */
 
+/* A newer version may have run a check that this one does not know. */
+static const struct check *check_of_result(const struct view *view)
+{
+	static const struct check unknown = { .title = "", .why = "", .remedy = "" };
+	const Wire__CheckResult *result = view->record;
+
+	for (size_t i = 0; i < checks_n; i++)
+		if (strcmp(checks[i].id, result->check) == 0)
+			return &checks[i];
+	return &unknown;
+}
+
+static json_t *view_result_title(const struct view *view)
+{
+	return view_text(check_of_result(view)->title);
+}
+
+static json_t *view_result_why(const struct view *view)
+{
+	return view_text(check_of_result(view)->why);
+}
+
+static json_t *view_result_remedy(const struct view *view)
+{
+	return view_text(check_of_result(view)->remedy);
+}
+
 static const struct view_field result_fields[] = {
 	{ "check", TEXT, "the id of the check" },
+	{ "title", TEXT, "what the check expects", view_result_title },
+	{ "why", TEXT, "why that matters", view_result_why },
+	{ "remedy", TEXT, "what to do about it", view_result_remedy },
 	{ "failed", BOOLEAN, "the check failed; otherwise this is only a warning" },
 	{ "detail", TEXT, "what was found" },
 	{ "nodes", NUMBERS, "ids of the nodes concerned; empty: none in particular" },
@@ -117,6 +148,9 @@ static const struct view_field setting_fields[] = {
 	{ "preset", BOOLEAN, "`clusterctl create` has set it, and no administrator since" },
 	{ "unit", TEXT, "its unit" },
 	{ "help", TEXT, "what it does" },
+	{ "choices", TEXTS, "the words that it can be; empty: it is a number or a text" },
+	{ "min", NUMBER, "the lowest number that it can be" },
+	{ "max", NUMBER, "the highest one; 0: it is not a number" },
 	{ 0 },
 };
 const struct view_table view_setting = { "Setting", NULL, setting_fields };

@@ -11,6 +11,7 @@
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/revision.h"
 #include "clusterd/core/vm/snapshot/running_disks.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
@@ -75,6 +76,9 @@ static const struct view_field backup_fields[] = {
 	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
 	  view_backup_store },
 	{ "keep", TEXT, "how many restore points are kept (`backup_keep`)", view_backup_keep },
+	{ "own_store", NUMBER, "the id of the volume that `backup_to` names; 0: it is not set",
+	  .from = "store" },
+	{ "own_keep", TEXT, "the value of `backup_keep`; `\"\"`: it is not set", .from = "keep" },
 	{ "skip", TEXT, "the disks that are left out (`backup_skip`)" },
 	{ "last", OBJECT, "the last successful backup; `null`: none",
 	  .of = &view_point_table },
@@ -180,14 +184,14 @@ void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json
 
 char *view_backup_warning_of(const struct state *state, const Wire__Command *command)
 {
-	bool is_set = command->body_case == WIRE__COMMAND__BODY_VM_SET;
-	const Wire__Vm *vm = is_set ? state_vm_named(state, command->vm_set->name) : NULL;
+	const Wire__VmSet *set = vm_settings_in(command);
+	const Wire__Vm *vm = set ? state_vm_named(state, set->name) : NULL;
 	_cleanup_(freep) char *why = NULL;
 	struct schedule schedule;
 
-	for (size_t i = 0; vm && !why && i < command->vm_set->n_changes; i++)
-		if (strcmp(command->vm_set->changes[i]->key, "backup") == 0 &&
-		    schedule_parse(command->vm_set->changes[i]->value, &schedule) == 0)
+	for (size_t i = 0; vm && !why && i < set->n_changes; i++)
+		if (strcmp(set->changes[i]->key, "backup") == 0 &&
+		    schedule_parse(set->changes[i]->value, &schedule) == 0)
 			why = why_backups_fail(state, vm);
 	return why ? mem_printf("the scheduled backups of %s will fail: %s", vm->name, why) : NULL;
 }

@@ -2,6 +2,7 @@
 /* The operator's view of a VM. */
 #include "clusterd/control/view/view.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/cleanup.h"
@@ -19,6 +20,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/revision.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/hardware.h"
 #include "domain/pinned_cpus.h"
@@ -353,6 +355,11 @@ static json_t *view_vm_pending(const struct view *view)
 	return view_text(buf_str(&all));
 }
 
+static json_t *view_vm_revision(const struct view *view)
+{
+	return json_sprintf("0x%016" PRIx64, vm_revision(view->record));
+}
+
 static json_t *view_vm_change(const struct view *view)
 {
 	const Wire__Vm *vm = view->record;
@@ -648,6 +655,8 @@ static const struct view_field vm_internal[] = {
 	{ "begun_ms", NUMBER, "when its turn to start came, by the cluster's clock" },
 	{ "start_ms", NUMBER, "when it last started, by the cluster's clock" },
 	{ "hurried", BOOLEAN, "its start does not wait for other VMs" },
+	{ "revision", TEXT, "a digest of its definition and settings, for `vm-apply`",
+	  view_vm_revision },
 	{ 0 },
 };
 const struct view_table view_vm = { "VM", &wire__vm__descriptor, vm_fields, vm_internal };

@@ -236,7 +236,7 @@ static const char *claimed_vm_name(const Wire__Command *command)
 	case WIRE__COMMAND__BODY_DISK_MOVE_ASK:
 		return command->disk_move_ask->name;
 	default:
-		return NULL;
+		return command->also && command->also->want ? command->also->want->name : NULL;
 	}
 }
 

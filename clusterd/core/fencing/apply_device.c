@@ -237,9 +237,9 @@ static void keep_failures(Wire__Fence *fence, const Wire__Fence *old)
 }
 
 /* The device that the command changes; false: not any more. */
-static bool find_replaced(struct apply *apply, const Wire__Fence **ret_old)
+static bool find_replaced(struct apply *apply, const Wire__FenceAdd *add,
+			  const Wire__Fence **ret_old)
 {
-	const Wire__FenceAdd *add = apply->command->fence_add;
 	const Wire__Fence *old = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, add->replaces);
 
 	*ret_old = old;
@@ -247,6 +247,14 @@ static bool find_replaced(struct apply *apply, const Wire__Fence **ret_old)
 		return !is_tried_out(apply, old);
 	apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_FENCE_STALE, add->fence->name);
 	return false;
+}
+
+bool apply_fence_is_addable(struct apply *apply, const Wire__FenceAdd *add)
+{
+	const Wire__Fence *old = NULL;
+
+	return add->fence && (!add->replaces || find_replaced(apply, add, &old)) &&
+	       fence_ok(apply, add->fence, old);
 }
 
 static void drop_replaced(struct apply *apply, const Wire__Fence *old)
@@ -259,11 +267,10 @@ static void drop_replaced(struct apply *apply, const Wire__Fence *old)
 void apply_fence_add(struct apply *apply)
 {
 	const Wire__FenceAdd *add = apply->command->fence_add;
-	const Wire__Fence *old = NULL;
+	const Wire__Fence *old = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, add->replaces);
 	Wire__Fence *fence;
 
-	if (!add->fence || (add->replaces && !find_replaced(apply, &old)) ||
-	    !fence_ok(apply, add->fence, old))
+	if (!apply_fence_is_addable(apply, add))
 		return;
 	fence = record_copy(&add->fence->base);
 	fence->id = apply->id = apply->index;

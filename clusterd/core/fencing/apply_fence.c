@@ -54,7 +54,7 @@ static uint64_t tested_life(struct apply *apply, const Wire__Fence *fence, uint3
 	return is_vouched ? up_incarnation(apply, node) : 0;
 }
 
-/* Asks a device for its state; changes nothing in the world. */
+/* A test asks a device for its state, and changes nothing in the world. */
 void apply_fence_test(struct apply *apply)
 {
 	const Wire__FenceTest *test = apply->command->fence_test;
@@ -63,6 +63,10 @@ void apply_fence_test(struct apply *apply)
 	uint32_t executor = test->executor ? test->executor : apply->command->node;
 	Wire__Operation *op;
 
+	if (test->trial)
+		return apply_fence_trial(apply);
+	if (test->on)
+		return apply_node_power_on(apply);
 	if (!fence) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__NO_SUCH, MSG_FENCE_NO_SUCH, test->name);
 		return;
@@ -639,7 +643,9 @@ void apply_fence_result(struct apply *apply)
 		     result->ok ? WIRE__OPERATION__OUTCOME__DONE : WIRE__OPERATION__OUTCOME__FAILED,
 		     "%s", result->text);
 	node = state_node(apply->state, op->node);
-	if (op->kind == WIRE__OPERATION__KIND__FENCE_TEST)
+	if (op->trial)
+		apply_fence_trial_result(apply, op);
+	else if (op->kind == WIRE__OPERATION__KIND__FENCE_TEST)
 		test_result(apply, op, result);
 	else if (op->kind == WIRE__OPERATION__KIND__POWER_ON)
 		apply_powered_on(apply, op, result->ok && !result->off);

@@ -277,12 +277,19 @@ static const char *reason_not_to_try(const struct core *core, const Wire__Operat
 	return NULL;
 }
 
+static const Wire__Fence *device_to_ask(const struct core *core, const Wire__Operation *op)
+{
+	if (op->trial)
+		return op->trial;
+	return state_get(core->state, WIRE__TABLE__TABLE_FENCE, op->device);
+}
+
 /* Why the device is not to be asked, NULL if it is. Looked at once more, right before that. */
 static const char *reason_not_to(const struct core *core, const Wire__Operation *op)
 {
 	const Wire__Node *node = state_node(core->state, op->node);
 
-	if (!state_get(core->state, WIRE__TABLE__TABLE_FENCE, op->device))
+	if (!device_to_ask(core, op))
 		return MSG_FENCE_DEVICE_GONE;
 	if (op->kind == WIRE__OPERATION__KIND__SWITCH_TEST)
 		return reason_not_to_try(core, op);
@@ -323,9 +330,8 @@ static void begin_fence(struct core *core, struct fence_task *task, const Wire__
 		task->over = true;
 		task->over_ms = core->now_ms;
 	} else
-		task->ask = core_ask_fence(
-			core, state_get(core->state, WIRE__TABLE__TABLE_FENCE, op->device),
-			op->node, action_of(op), update);
+		task->ask = core_ask_fence(core, device_to_ask(core, op), op->node, action_of(op),
+					   update);
 }
 
 /* The device is told nothing more, as its work is not wanted any longer. */

@@ -83,7 +83,7 @@ void apply_job_state(struct apply *apply)
 	bool has_ended = given->outcome != OUTCOME(RUNNING), was_lost = op && op->job->lost;
 
 	if (!*given->key || !*given->subject || given->kind < WIRE__OPERATION__KIND__IMPORT ||
-	    given->kind > WIRE__OPERATION__KIND__REPLICA_FAILOVER) {
+	    given->kind > WIRE__OPERATION__KIND__FETCH) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_JOB_INVALID);
 	} else if (op && !job_is_running(op) && !was_lost) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_JOB_ENDED, op->id);

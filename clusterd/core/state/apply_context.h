@@ -354,6 +354,15 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 /* The change is not asked for any more; what became of it in the guest is unknown. */
 void apply_vm_change_drop(Wire__Vm *vm);
 
+/* Applies the body of a command, and then its `also`. After a refusal the caller must undo both. */
+void apply_vm_also(struct apply *apply, apply_fn *body);
+
+/* Whether the cluster would take this fence device; refuses if not. */
+bool apply_fence_is_addable(struct apply *apply, const Wire__FenceAdd *add);
+/* These are the two forms of fence_test in apply_device_call.c, and the end of the first. */
+apply_fn apply_fence_trial, apply_node_power_on;
+void apply_fence_trial_result(struct apply *apply, const Wire__Operation *op);
+
 /*
  * apply_definition.c: may the VM have this definition, made from the one with that digest (0: from
  * any)?

@@ -105,6 +105,11 @@ enum feature {
 	FEATURE_OUTAGES = 3,		/* starts and proofs are timed, and forecast */
 	FEATURE_STORE_2 = 3,		/* restore points of format 2, and backup_skip */
 	FEATURE_REKEY = 3,		/* the cluster's keys can be replaced */
+	FEATURE_VM_APPLY = 3,		/* one command changes hardware, settings and power */
+	FEATURE_LIVE_CLONES = 3,	/* a running VM is cloned from a snapshot */
+	FEATURE_DEVICE_CALLS = 3,	/* unsaved fence devices are tested; power-on */
+	FEATURE_UPTIME = 3,		/* a VM keeps the time of its last start */
+	FEATURE_WEBHOOKS = 3,		/* webhooks have message keys and a signature */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

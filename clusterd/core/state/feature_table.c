@@ -177,6 +177,16 @@ static const struct feature_field fields[] = {
 	{ &wire__command__descriptor, 541, FEATURE_REKEY },
 	{ &wire__command__descriptor, 542, FEATURE_REKEY },
 	{ &wire__command__descriptor, 543, FEATURE_REKEY },
+	{ &wire__command__descriptor, 550, FEATURE_VM_APPLY },
+	{ &wire__vm_change__descriptor, 550, FEATURE_VM_APPLY },
+	{ &wire__vm_change__descriptor, 551, FEATURE_VM_APPLY },
+	{ &wire__vm_change__descriptor, 552, FEATURE_VM_APPLY },
+	{ &wire__vm_origin__descriptor, 550, FEATURE_LIVE_CLONES },
+	{ &wire__fence_test__descriptor, 550, FEATURE_DEVICE_CALLS },
+	{ &wire__fence_test__descriptor, 551, FEATURE_DEVICE_CALLS },
+	{ &wire__operation__descriptor, 550, FEATURE_DEVICE_CALLS },
+	{ &wire__vm__descriptor, 550, FEATURE_UPTIME },
+	{ &wire__told__descriptor, 560, FEATURE_WEBHOOKS },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {
@@ -193,6 +203,8 @@ static const struct feature_value values[] = {
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__DISK_MOVE, FEATURE_DISK_MOVE },
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__BACKUP, FEATURE_BACKUPS },
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__IMPORT, FEATURE_JOBS },
+	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__UPLOAD, FEATURE_JOBS },
+	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__FETCH, FEATURE_JOBS },
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__CLONE, FEATURE_JOBS },
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__RESTORE, FEATURE_JOBS },
 	{ &wire__operation__kind__descriptor, WIRE__OPERATION__KIND__VERIFY, FEATURE_JOBS },

@@ -4,6 +4,10 @@
  * definition changes. If it runs, the change is stored beside its definition and its owner carries
  * it out; the definition changes when the owner reports success. After any interruption the
  * definition stays as it was.
+ *
+ * A change of several devices cannot be undone in a guest, so it goes the other way round: the
+ * definition changes at once, and the guest catches up step by step. After any interruption the
+ * rest is an edit that waits for the next start.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +20,7 @@
 #include "clusterd/core/vm/pending_disks.h"
 #include "domain/hardware.h"
 #include "domain/tuning.h"
+#include "messages/spec.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -24,12 +29,21 @@
 /* Both definitions are in the record for a while, and the rest of it has room, too. */
 enum { BOTH_MAX = WIRE_RECORD_MAX - 4096 };
 
+/* This bit keeps the action_op of a step from being the id of any operation. */
+#define CATCH_UP_STEP (UINT64_C(1) << 52)
+
+/* Each step of a catch-up has an action_op of its own, which tells their reports apart. */
+static uint64_t change_operation(const Wire__Vm *vm)
+{
+	return vm->change && vm->change->at_once ? vm->op : vm->action_op;
+}
+
 bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm)
 {
 	if (vm->action != WIRE__VM__ACTION__CHANGE)
 		return apply_snapshots_idle(apply, vm);
 	apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_HARDWARE_BUSY, vm->name,
-		     (unsigned long long)vm->action_op);
+		     (unsigned long long)change_operation(vm));
 	return false;
 }
 
@@ -51,7 +65,8 @@ static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 		return false;
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_HARDWARE_STATE,
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE,
+			     apply->command->also ? MSG_SPEC_NOT_LIVE : MSG_VM_HARDWARE_STATE,
 			     vm->name);
 		return false;
 	}
@@ -113,10 +128,10 @@ void apply_vm_change(struct apply *apply)
 		return;
 	}
 	apply->id = vm->id;
+	if (!change->how || change->at_once)
+		at_once(apply, vm, change);
 	if (change->how)
 		hotplug_begin(apply, vm, change);
-	else
-		at_once(apply, vm, change);
 	apply_vm_close(apply, vm);
 }
 
@@ -165,6 +180,31 @@ static bool adopt_running(struct apply *apply, Wire__Vm *vm, const Wire__VmLive 
 	return !vm->pending_restart;
 }
 
+/* A step that fails does not keep the guest from the others. False: that was the last step. */
+static bool catch_up_further(struct apply *apply, Wire__Vm *vm, const char *failure)
+{
+	Wire__VmChange *change = vm->change;
+
+	if (failure && !*change->failure)
+		record_text(&change->failure, failure);
+	if (!change->n_later)
+		return false;
+	record_free(change->how);
+	change->how = change->later[0];
+	memmove(change->later, change->later + 1, --change->n_later * sizeof(*change->later));
+	vm->action_op = CATCH_UP_STEP | apply->index;
+	return true;
+}
+
+static void fail_catch_up(struct apply *apply, Wire__Vm *vm)
+{
+	_cleanup_(freep) char *text =
+		mem_printf(MSG_SPEC_NOT_CAUGHT_UP, vm->change->failure, vm->name);
+
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, "%s", text);
+	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, text);
+}
+
 void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *report)
 {
 	const Wire__VmChange *change = vm->change;
@@ -179,7 +219,11 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 	bool is_done = report->what == WIRE__VM_REPORT__WHAT__ACTION_DONE;
 	_cleanup_(freep) char *text = NULL;
 
+	if (change->at_once && catch_up_further(apply, vm, is_done ? NULL : why))
+		return;
 	vm->action = WIRE__VM__ACTION__NO_ACTION;
+	if (change->at_once && !is_done)
+		return fail_catch_up(apply, vm);
 	if (is_done && discards && !adopt_running(apply, vm, report->live)) {
 		is_done = false;
 		why = MSG_VM_DISCARD_FAILED;
@@ -192,8 +236,9 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 	}
 	if (!discards)
 		apply_vm_take_definition(vm, change->xml, change->essence);
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_HARDWARE_CHANGED_BY,
-		       change->text, op ? op->reason : "");
+	if (!change->at_once)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_HARDWARE_CHANGED_BY,
+			       change->text, op ? op->reason : "");
 	text = mem_printf(MSG_VM_HARDWARE_CHANGED, vm->name, change->text);
 	/* The VM may have waited for a restart to get what it now runs with. */
 	if (live && live->digest == vm->essence->digest && tuning_equal(live, vm->essence))
@@ -202,6 +247,9 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 		apply_vm_runs_as(apply, vm, report->live);
 	if (has_no_chain && vm->pending_restart && !domain_images_equal(vm->essence, live))
 		record_text(&vm->chain_last, "");
+	if (*change->failure)
+		fail_catch_up(apply, vm);
+	else
+		apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__DONE, text);
 	record_message((ProtobufCMessage **)&vm->change, NULL);
-	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__DONE, text);
 }

@@ -83,6 +83,8 @@ static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, cons
 {
 	const Wire__Vm *source = state_vm(apply->state, origin->vm);
 
+	if (source && origin->from_snapshot && !origin->linked)
+		return true;
 	if (!source || !source->essence || source->generation != origin->generation ||
 	    source->essence->digest != origin->digest)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_CLONE_STALE, name);

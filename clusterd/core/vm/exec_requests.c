@@ -550,6 +550,8 @@ void exec_ask_change(struct vm_context *context)
 
 	/* The running definition is reported anew. */
 	wire_free(steal_ptr(context->local->live));
+	/* The report about this step is no repeat of the one about the step before. */
+	context->local->report_epoch = 0;
 	request->body_case = WIRE__AGENT_REQUEST__BODY_CHANGE;
 	request->change = wire_dup(&how->base);
 	exec_shared_paths(context->core->state, &request->shared_paths, &request->n_shared_paths);

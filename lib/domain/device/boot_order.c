@@ -110,6 +110,32 @@ int domain_boot_order_set(struct hardware *hardware, const char *order, char *re
 	return 0;
 }
 
+bool domain_boot_order_set_kinds(struct hardware *hardware, const char *order)
+{
+	_cleanup_(freep) char *words = mem_strdup(order);
+	const char *devs[ARRAY_SIZE(boot_kinds)];
+	char *rest = *words ? words : NULL, *word;
+	xmlNode *last;
+	size_t n = 0;
+
+	while ((word = strsep(&rest, ","))) {
+		size_t kind = 0;
+
+		while (kind < ARRAY_SIZE(boot_kinds) && strcmp(boot_kinds[kind].word, word) != 0)
+			kind++;
+		if (kind == ARRAY_SIZE(boot_kinds) || n == ARRAY_SIZE(devs))
+			return false;
+		devs[n++] = boot_kinds[kind].dev;
+	}
+	boot_clear(hardware);
+	last = edit_need_child(edit_need_child(hardware->root, "os"), "type");
+	for (size_t i = 0; i < n; i++) {
+		last = dom_add_after(last, "boot");
+		dom_set_attr(last, "dev", devs[i]);
+	}
+	return true;
+}
+
 void domain_boot_order_read(const struct hardware *hardware, struct buf *out)
 {
 	size_t n, begin = out->len;

@@ -14,6 +14,12 @@
  */
 int domain_boot_order_set(struct hardware *hardware, const char *order, char *ret_why,
 			  size_t why_size);
+/*
+ * Sets an order that consists only of kinds of devices, and is read back in the same words. Each
+ * word stands for the first such device, if there is one; "" leaves the order to the firmware.
+ * False: a word is no kind, and nothing has changed.
+ */
+bool domain_boot_order_set_kinds(struct hardware *hardware, const char *order);
 /* Appends it in such words; nothing if the definition leaves it to the firmware. */
 void domain_boot_order_read(const struct hardware *hardware, struct buf *out);
 /* Whether the guest boots a kernel that its definition names, whatever the order is. */

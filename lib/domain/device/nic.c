@@ -325,3 +325,14 @@ const char *domain_nic_vlans(const struct hardware *hardware)
 {
 	return vlans_text(hardware->root);
 }
+
+bool nic_is_mac(const char *text)
+{
+	static const char form[] = "xx:xx:xx:xx:xx:xx";
+
+	for (size_t i = 0; i < sizeof(form) - 1; i++)
+		if (form[i] == 'x' ? !text[i] || !strchr("0123456789abcdefABCDEF", text[i])
+				   : text[i] != ':')
+			return false;
+	return !text[sizeof(form) - 1];
+}

@@ -47,4 +47,7 @@ const char *domain_nic_tap(const struct hardware *hardware, const char *mac);
 /* The VLANs of all cards (vlans.h). */
 const char *domain_nic_vlans(const struct hardware *hardware);
 
+/* Whether the text is a MAC address: six pairs of hex digits, with colons. */
+bool nic_is_mac(const char *text);
+
 #endif
