@@ -16,19 +16,43 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/unlock.h \
 	%D%/cmd/cluster_rekey.c \
 	%D%/cmd/cluster_rekey.h \
+	%D%/cmd/fence_agents.c \
+	%D%/cmd/image_add.c \
 	%D%/cmd/key.c \
 	%D%/cmd/load_history.c \
 	%D%/cmd/maintain.c \
 	%D%/cmd/maintain_start.c \
+	%D%/cmd/node_updates.c \
 	%D%/cmd/relay.c \
+	%D%/cmd/rule.c \
 	%D%/cmd/session.c \
 	%D%/cmd/site/peer.h \
 	%D%/cmd/vm_backup_encrypt.c \
 	%D%/cmd/vm_backup_pin.c \
 	%D%/cmd/vm_screen.c \
+	%D%/cmd/vm_spec.c \
+	%D%/cmd/volume_content.c \
 	%D%/cmd/volume_files.c \
 	%D%/cmdtable/access.c \
 	%D%/cmdtable/maintain.c \
+	%D%/content/deadline.c \
+	%D%/content/deadline.h \
+	%D%/content/download.c \
+	%D%/content/download.h \
+	%D%/content/listing.c \
+	%D%/content/listing.h \
+	%D%/content/receive.c \
+	%D%/content/receive.h \
+	%D%/content/removal.c \
+	%D%/content/removal.h \
+	%D%/content/send.c \
+	%D%/content/send.h \
+	%D%/content/users.c \
+	%D%/content/users.h \
+	%D%/import/clone.c \
+	%D%/import/clone.h \
+	%D%/import/source_snapshot.c \
+	%D%/import/source_snapshot.h \
 	%D%/maintain/flaws.c \
 	%D%/maintain/flaws.h \
 	%D%/maintain/patch.c \
@@ -168,7 +192,6 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm_backup_remove.c \
 	%D%/cmd/vm_backup_restore.c \
 	%D%/cmd/vm_backup_verify.c \
-	%D%/cmd/vm_clone.c \
 	%D%/cmd/vm_console.c \
 	%D%/cmd/vm_devices.c \
 	%D%/cmd/vm_disk_grow.c \
@@ -328,6 +351,18 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/soak/watch.c \
 	%D%/soak/witness.c \
 	%D%/soak/witness.h \
+	%D%/spec/cards.c \
+	%D%/spec/cloud_init.c \
+	%D%/spec/disks.c \
+	%D%/spec/live.c \
+	%D%/spec/machine.c \
+	%D%/spec/plan.c \
+	%D%/spec/plan.h \
+	%D%/spec/read.c \
+	%D%/spec/read.h \
+	%D%/spec/run.c \
+	%D%/spec/settings.c \
+	%D%/spec/settings.h \
 	%D%/validate/facts.c \
 	%D%/validate/facts.h \
 	%D%/validate/facts_firmware.c \

@@ -170,6 +170,7 @@ struct agent_call {
 	bool bare;    /* its status said off by the exit status alone */
 	Wire__AgentReply *reply;
 	char **params; /* gets those that the metadata name; NULL: not wanted */
+	fence_describe_fn *describe; /* in this form */
 };
 
 static void timeline_add_mark(struct agent_call *agent_call, const char *what)
@@ -332,7 +333,7 @@ static enum fence_kind judge_metadata(const struct agent_call *agent_call,
 
 	if (fence_result_judge(agent_call, result, "metadata", &text) == SAID_DONE) {
 		if (agent_call->params)
-			*agent_call->params = fence_metadata_params(metadata, result->output.len);
+			*agent_call->params = agent_call->describe(metadata, result->output.len);
 		return fence_metadata_kind(agent_call->call->agent, metadata, result->output.len,
 					   ret_why);
 	}
@@ -583,12 +584,14 @@ static void find_and_act(struct agent_call *agent_call, void (*act)(struct agent
 	set_reply(agent_call, WIRE__AGENT_REPLY__CODE__FAILED, text);
 }
 
-enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, char **ret_text)
+enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, fence_describe_fn *describe,
+				char **ret_text)
 {
 	static const int no_fds[] = { -1, -1 };
 	_cleanup_(freep) char *params = NULL;
 	Wire__FenceCall call = WIRE__FENCE_CALL__INIT;
-	struct agent_call agent_call = { .call = &call, .stop_fds = no_fds, .params = &params };
+	struct agent_call agent_call = { .call = &call, .stop_fds = no_fds, .params = &params,
+					 .describe = describe };
 	enum fence_kind kind = FENCE_KIND_UNKNOWN;
 	struct running *running;
 	int r;

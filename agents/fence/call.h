@@ -39,10 +39,11 @@ void fence_standby_free(struct fence_standby *standby);
 
 /*
  * The kind of the named agent by its metadata on this node, within that time; an agent that is not
- * installed is FENCE_KIND_UNKNOWN. ret_text: the parameters of a power agent, one per line, else
+ * installed is FENCE_KIND_UNKNOWN. ret_text: what describe() makes of a power agent, else
  * the reason (see metadata.h); the caller frees it.
  */
-enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, char **ret_text);
+enum fence_kind fence_call_kind(const char *agent, uint32_t timeout_ms, fence_describe_fn *describe,
+				char **ret_text);
 
 /* ---- parts, for tests */
 

@@ -2,7 +2,7 @@
 /*
  * clusterd-agent-fence: makes the one fence call that the daemon asks for on descriptor 3, and
  * ends. With --kind AGENT it only says whether that fence agent switches power: which parameters it
- * takes then, each on a line, or why it does not.
+ * takes then, each on a line, or why it does not. --form AGENT describes the parameters in JSON.
  *
  * It is two processes, so that a power device gets no more orders once the call is over, even if
  * one of them is killed: the worker makes the call, and its keeper outlives it for as long as
@@ -153,13 +153,13 @@ static int fence_worker_supervise(pid_t worker, const sigset_t *set)
 }
 
 /* Exit status 0: it does; 1: it does not; 3: that is not known. */
-static int tell_kind(const char *agent)
+static int tell_kind(const char *agent, fence_describe_fn *describe)
 {
 	static const int status[] = {
 		[FENCE_KIND_POWER] = 0, [FENCE_KIND_OTHER] = 1, [FENCE_KIND_UNKNOWN] = 3
 	};
 	_cleanup_(freep) char *text = NULL;
-	enum fence_kind kind = fence_call_kind(agent, KIND_TIMEOUT_MS, &text);
+	enum fence_kind kind = fence_call_kind(agent, KIND_TIMEOUT_MS, describe, &text);
 
 	if (text)
 		printf("%s%s", text, kind == FENCE_KIND_POWER ? "" : "\n");
@@ -172,7 +172,9 @@ int main(int argc, char **argv)
 	sigset_t set;
 
 	if (argc == 3 && strcmp(argv[1], "--kind") == 0)
-		return tell_kind(argv[2]);
+		return tell_kind(argv[2], fence_metadata_params);
+	if (argc == 3 && strcmp(argv[1], "--form") == 0)
+		return tell_kind(argv[2], fence_metadata_form);
 	block_signals(&set);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	worker = fork();

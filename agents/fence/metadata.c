@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/fence/metadata.h"
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -10,7 +11,9 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/secret_name.h"
 #include "base/text.h"
+#include "fence/unsafe_param.h"
 
 enum { NAME_MAX_LEN = 63 };
 
@@ -75,12 +78,17 @@ static void take_param(xmlNode *node, struct buf *params)
 	xmlFree(name);
 }
 
+static xmlDoc *metadata_parse(const char *metadata, size_t size)
+{
+	return xmlReadMemory(metadata, (int)size, NULL, NULL,
+			     XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+}
+
 /* False: it is no metadata. */
 static bool read_metadata(const char *metadata, size_t size, struct actions *actions,
 			  struct buf *params)
 {
-	xmlDoc *doc = xmlReadMemory(metadata, (int)size, NULL, NULL,
-				    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	xmlDoc *doc = metadata_parse(metadata, size);
 	xmlNode *root = doc ? xmlDocGetRootElement(doc) : NULL;
 	bool found = root && is_element(root, "resource-agent");
 
@@ -143,4 +151,67 @@ enum fence_kind fence_metadata_kind(const char *agent, const char *metadata, siz
 bool fence_metadata_wants_order(const char *agent)
 {
 	return strcmp(agent, "fence_virt") == 0 || strcmp(agent, "fence_xvm") == 0;
+}
+
+/* ---------------------------------------------------------------- the form */
+
+/* Takes the text over. */
+static json_t *form_text(xmlChar *text, const char *otherwise)
+{
+	json_t *json = json_string(text ? (const char *)text : otherwise);
+
+	xmlFree(text);
+	return json ?: json_null();
+}
+
+static xmlNode *form_child(xmlNode *parent, const char *name)
+{
+	xmlNode *child = xmlFirstElementChild(parent);
+
+	while (child && !is_element(child, name))
+		child = xmlNextElementSibling(child);
+	return child;
+}
+
+static json_t *form_field(xmlNode *parameter, const char *name)
+{
+	xmlNode *content = form_child(parameter, "content");
+	json_t *choices = json_array();
+
+	for (xmlNode *at = xmlFirstElementChild(content); at; at = xmlNextElementSibling(at))
+		json_array_append_new(choices, form_text(xmlGetProp(at, BAD_CAST "value"), ""));
+	return json_pack("{s:s,s:o,s:o,s:b,s:b,s:o,s:o}", "name", name, "description",
+			 form_text(xmlNodeGetContent(form_child(parameter, "shortdesc")), ""),
+			 "type", form_text(xmlGetProp(content, BAD_CAST "type"), "string"),
+			 "required", xml_flag_is_set(parameter, "required"), "secret",
+			 secret_name(name, strlen(name)), "default",
+			 form_text(xmlGetProp(content, BAD_CAST "default"), NULL), "choices",
+			 choices);
+}
+
+/* The cluster gives the action and the plug, and refuses the parameters that would fake a proof. */
+char *fence_metadata_form(const char *metadata, size_t size)
+{
+	xmlDoc *doc = size < FENCE_KIND_METADATA_MAX ? metadata_parse(metadata, size) : NULL;
+	xmlNode *root = xmlDocGetRootElement(doc), *list = form_child(root, "parameters");
+	json_auto_t *fields = json_array(), *form = NULL;
+	bool has_plugs = false;
+
+	for (xmlNode *at = xmlFirstElementChild(list); at; at = xmlNextElementSibling(at)) {
+		json_auto_t *text = form_text(xmlGetProp(at, BAD_CAST "name"), "");
+		const char *name = json_string_value(text) ?: "";
+
+		if (text_list_has("plug,port", name))
+			has_plugs |= xml_flag_is_set(at, "required");
+		else if (text_valid_name(name, NAME_MAX_LEN) &&
+			 !xml_flag_is_set(at, "deprecated") &&
+			 !text_list_has("action,nodename,help,version", name) &&
+			 !fence_param_risk(name))
+			json_array_append_new(fields, form_field(at, name));
+	}
+	form = json_pack("{s:o,s:b,s:O}", "description",
+			 form_text(xmlGetProp(root, BAD_CAST "shortdesc"), ""), "has_plugs",
+			 has_plugs, "parameters", fields);
+	xmlFreeDoc(doc);
+	return json_dumps(form, JSON_COMPACT);
 }

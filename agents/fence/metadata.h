@@ -36,7 +36,11 @@ enum fence_kind fence_metadata_kind(const char *agent, const char *metadata, siz
  */
 bool fence_metadata_wants_order(const char *agent);
 
-/* The parameters that the metadata name, each a line; "" if they name none. The caller frees it. */
-char *fence_metadata_params(const char *metadata, size_t size);
+/* Such a function returns a text about the metadata, which the caller frees. */
+typedef char *fence_describe_fn(const char *metadata, size_t size);
+/* The parameters that the metadata name, each a line; "" if they name none. */
+fence_describe_fn fence_metadata_params;
+/* The fields of a form for a device, as JSON: {"description", "has_plugs", "parameters"}. */
+fence_describe_fn fence_metadata_form;
 
 #endif

@@ -132,3 +132,29 @@ int arguments_read_text(const char *path, size_t max, struct buf *ret)
 	text = (struct buf){ 0 };
 	return 0;
 }
+
+char *arguments_join(const json_t *texts)
+{
+	struct buf joined = { 0 };
+	const json_t *text;
+	size_t i;
+
+	json_array_foreach(texts, i, text)
+		buf_printf(&joined, "%s%s", i ? "," : "", json_string_value(text) ?: "");
+	return buf_steal_str(&joined);
+}
+
+json_t *arguments_split(const char *text)
+{
+	json_t *words = json_array();
+
+	while (*text) {
+		size_t len = strcspn(text, ",");
+
+		if (len)
+			json_array_append_new(words, json_stringn(text, len));
+		text += len;
+		text += *text == ',';
+	}
+	return words;
+}

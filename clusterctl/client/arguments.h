@@ -35,4 +35,9 @@ bool arguments_node_id(struct ctl *ctl, const char *name, json_int_t *ret_id,
  */
 int arguments_read_text(const char *path, size_t max, struct buf *ret);
 
+/* Joins an array of texts with commas, as settings have them. The caller frees the result. */
+char *arguments_join(const json_t *texts);
+/* Splits such a text into a new array, without empty words. */
+json_t *arguments_split(const char *text);
+
 #endif

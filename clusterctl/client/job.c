@@ -230,6 +230,11 @@ bool job_is_listed(void)
 	return board && board->operation;
 }
 
+int64_t job_operation(void)
+{
+	return board ? board->operation : 0;
+}
+
 bool job_has_begun(void)
 {
 	return board;

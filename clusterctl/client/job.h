@@ -44,6 +44,8 @@ void job_note_interrupt(void);
 void job_defer_cancel(bool defers);
 bool job_has_begun(void);
 bool job_is_listed(void);
+/* The id of this job's operation; 0: it has none. */
+int64_t job_operation(void);
 /* Reports the exit status of the command. Only the first call counts. */
 void job_end(int exit);
 

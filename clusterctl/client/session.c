@@ -369,6 +369,21 @@ const char *ctl_as_root(void)
 	return geteuid() ? " as root" : "";
 }
 
+static json_t *kept_warnings;
+
+void ctl_keep_warnings(json_t *into)
+{
+	kept_warnings = into;
+}
+
+static void keep_warning(const char *line)
+{
+	static const char prefix[] = "Warning: ";
+
+	if (kept_warnings && strncmp(line, prefix, strlen(prefix)) == 0)
+		json_array_append_new(kept_warnings, json_string(line + strlen(prefix)));
+}
+
 void ctl_say(const char *format, ...)
 {
 	_cleanup_(freep) char *text = NULL, *clean = NULL;
@@ -379,6 +394,7 @@ void ctl_say(const char *format, ...)
 	va_end(args);
 	clean = table_clean(text);
 	job_hear(clean);
+	keep_warning(clean);
 	fprintf(stderr, "%s\n", clean);
 }
 

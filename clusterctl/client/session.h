@@ -60,6 +60,8 @@ void ctl_error_free(struct ctl_error *error);
 /* One error from here, formatted. */
 struct ctl_error ctl_error_make(enum ctl_exit exit, const char *code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* Sets such an error with the exit status of a failure, and is false. */
+#define CTL_REFUSE(ret_error, ...) (*(ret_error) = ctl_error_make(EXIT_FAILED, __VA_ARGS__), false)
 /* The same for a name that does not exist; ctl_fail() suggests a similar one. */
 struct ctl_error ctl_error_no_such(const char *name, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -131,6 +133,8 @@ void ctl_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int ctl_print_json(json_t *json);
 /* From now on the document is not printed, but replaces *into; NULL ends that. */
 void ctl_keep_json(json_t **into);
+/* From now on ctl_say() also appends each warning to that array; NULL ends that. */
+void ctl_keep_warnings(json_t *into);
 
 /* ---- looking up ---- */
 

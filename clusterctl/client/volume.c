@@ -6,6 +6,7 @@
 
 #include "api/json_field.h"
 #include "base/mem.h"
+#include "domain/volume_path.h"
 
 json_t *volume_named(struct ctl *ctl, const char *name, struct ctl_error *ret_error)
 {
@@ -118,4 +119,29 @@ json_t *volume_with_purpose(json_t *volume, const struct cli_call *call)
 	if (volume_is_for_backups(call))
 		json_object_set_new(volume, "for_backups", json_true());
 	return volume;
+}
+
+const json_t *volume_of_file(const json_t *volumes, const char *path)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach(volumes, i, volume) {
+		const char *target = field_text(volume, "target");
+
+		if (*target && domain_path_on_volume(path, &target, 1, NULL))
+			return volume;
+	}
+	return NULL;
+}
+
+char *volume_file_word(const json_t *volumes, const char *path)
+{
+	const json_t *volume = volume_of_file(volumes, path);
+	const char *target = field_text(volume, "target");
+	size_t len = strlen(target);
+
+	if (!volume || strncmp(path, target, len) != 0 || path[len] != '/')
+		return mem_strdup(path);
+	return mem_printf("%s:%s", field_text(volume, "name"), path + len + 1);
 }

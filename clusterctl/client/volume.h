@@ -34,4 +34,9 @@ bool volume_is_for_backups(const struct cli_call *call);
 /* Adds that to the new volume, and returns it. An older daemon does not know the field. */
 json_t *volume_with_purpose(json_t *volume, const struct cli_call *call);
 
+/* Returns the volume of the list on which a path lies, or NULL. */
+const json_t *volume_of_file(const json_t *volumes, const char *path);
+/* Returns VOLUME:FILE for a path on a volume, and else the path. The caller frees it. */
+char *volume_file_word(const json_t *volumes, const char *path);
+
 #endif

@@ -341,3 +341,28 @@ bool wait_operation(struct ctl *ctl, json_int_t id, json_t **ret_operation,
 		json_decref(operation);
 	return ended;
 }
+
+bool wait_success(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_error)
+{
+	json_auto_t *operation = NULL;
+	enum ctl_exit exit;
+
+	if (!field_number(verdict, "op"))
+		return true;
+	if (!wait_operation(ctl, field_number(verdict, "op"), &operation, ret_error))
+		return false;
+	exit = wait_exit(operation, false);
+	if (exit != EXIT_OK)
+		*ret_error =
+			ctl_error_make(exit, exit == EXIT_UNKNOWN ? "unknown-outcome" : "failed",
+				       "%s", field_text(operation, "text"));
+	return exit == EXIT_OK;
+}
+
+bool wait_change(struct ctl *ctl, json_t *request, struct ctl_error *ret_error)
+{
+	json_auto_t *verdict = NULL;
+
+	return ctl_change(ctl, request, &verdict, ret_error) &&
+	       wait_success(ctl, verdict, ret_error);
+}

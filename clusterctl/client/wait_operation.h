@@ -28,4 +28,9 @@ enum ctl_exit wait_exit(const json_t *operation, bool cancelled_is_good);
 char *wait_line(const json_t *operation, const json_t *vm, const json_t *node,
 		const json_t *progress, uint64_t waited_ms, uint64_t hard_ms);
 
+/* Waits for the operation of a verdict, if it has one. False with an error unless it succeeded. */
+bool wait_success(struct ctl *ctl, const json_t *verdict, struct ctl_error *ret_error);
+/* The same after it has asked for a change, as one step of a command. Takes the request over. */
+bool wait_change(struct ctl *ctl, json_t *request, struct ctl_error *ret_error);
+
 #endif

@@ -158,3 +158,15 @@ int cmd_fence_remove(struct ctl *ctl, const struct cli_call *call)
 	return change_command(ctl, "fence_remove", json_pack("{s:s}", "name", change.name),
 			      &change);
 }
+
+int cmd_node_power_on(struct ctl *ctl, const struct cli_call *call)
+{
+	const struct change change = { .name = cli_word(call, 0), .done = "%s is powered on" };
+	struct ctl_error error = { 0 };
+	json_int_t id = 0;
+
+	if (!arguments_node_id(ctl, change.name, &id, &error))
+		return ctl_fail(ctl, &error);
+	return change_command(ctl, "fence_test", json_pack("{s:I,s:b}", "node", id, "on", true),
+			      &change);
+}

@@ -3,15 +3,18 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "api/json_message.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/secret_input.h"
+#include "clusterctl/client/wait_operation.h"
 #include "clusterctl/cmd/fence_prove.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/fence_agent_info.h"
 #include "clusterctl/report/fence_device_name.h"
+#include "clusterctl/report/fence_hints.h"
 #include "clusterctl/validate/fence_owner.h"
 #include "conf/conf.h"
 
@@ -167,6 +170,37 @@ static bool send_with_secret(struct ctl *ctl, json_t *request, const struct buf 
 	return false;
 }
 
+/* With --test-first, another node asks the unsaved device about each of its targets. */
+static bool passes_trial(struct ctl *ctl, json_t *request, const json_t *targets,
+			 const struct buf *secret, struct ctl_error *ret_error)
+{
+	const json_t *target;
+	size_t i;
+
+	if (!cli_has(ctl->call, "test-first"))
+		return true;
+	if (cli_has(ctl->call, "no-test"))
+		return CTL_REFUSE(ret_error, "invalid", "--test-first contradicts --no-test");
+	json_array_foreach(targets, i, target) {
+		json_auto_t *verdict = NULL, *operation = NULL;
+		json_t *trial = json_copy(request);
+		const char *text, *advice;
+
+		json_object_set(trial, "try", json_object_get(target, "node"));
+		if (!send_with_secret(ctl, trial, secret, &verdict, ret_error) ||
+		    !wait_operation(ctl, field_number(verdict, "op"), &operation, ret_error))
+			return false;
+		text = field_text(operation, "text");
+		advice = fence_hints_on_fencing(field_message(operation, "text"), text);
+		if (wait_exit(operation, false) != EXIT_OK)
+			return CTL_REFUSE(ret_error, "failed",
+					  "the test for %s failed, so nothing was saved: %s%s%s",
+					  field_text(target, "node"), text, advice ? ". " : "",
+					  advice ?: "");
+	}
+	return true;
+}
+
 static bool gives_password(const struct cli_call *call, size_t first)
 {
 	for (size_t i = first; i < call->words_n; i++)
@@ -225,7 +259,8 @@ int cmd_fence_add(struct ctl *ctl, const struct cli_call *call)
 			    "agent", cli_word(call, 1), "targets", targets_of(call), "params",
 			    arguments_object(call, 2));
 	if (!is_wired(ctl, call, json_object_get(request, "params"),
-		      json_object_get(request, "targets"), &error)) {
+		      json_object_get(request, "targets"), &error) ||
+	    !passes_trial(ctl, request, json_object_get(request, "targets"), &secret, &error)) {
 		json_decref(request);
 		return ctl_fail(ctl, &error);
 	}
@@ -300,7 +335,8 @@ int cmd_fence_set(struct ctl *ctl, const struct cli_call *call)
 	request = json_pack("{s:s,s:s,s:o,s:o}", "do", "fence-set", "name", cli_word(call, 0),
 			    "targets", targets_of(call), "params", arguments_object(call, 1));
 	if (read_agent_and_secret(call, field_text(device, "agent"), true, &secret, &error) &&
-	    is_still_wired(ctl, call, device, targets, &error))
+	    is_still_wired(ctl, call, device, targets, &error) &&
+	    passes_trial(ctl, request, targets, &secret, &error))
 		send_with_secret(ctl, json_incref(request), &secret, &verdict, &error);
 	json_decref(request);
 	if (verdict) {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "api/json_field.h"
+#include "base/argv.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/relay/remote.h"
 #include "clusterctl/relay/verbs.h"
@@ -25,6 +26,25 @@ static int answer(json_t *line)
 	return stream_write_line(STDOUT_FILENO, line) ? EXIT_OK : EXIT_FAILED;
 }
 
+/* An upload reads the rest of the stream, so it runs in this process (content/send.h). */
+static int serve_upload(const json_t *order)
+{
+	const struct cli_command *command = remote_command(&ctl_cli, order);
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	json_t *result = NULL, *word;
+	size_t i;
+	int exit;
+
+	if (!command || command->run != cmd_image_upload)
+		return answer(stream_error("bad-request", "only image upload takes a stream"));
+	argv_add_all(&argv, "clusterctl", "--json", NULL);
+	json_array_foreach(json_object_get(order, "args"), i, word)
+		argv_add(&argv, json_string_value(word) ?: "");
+	ctl_keep_json(&result);
+	exit = ctl_main((int)argv.count, argv.items);
+	return answer(stream_data(json_pack("{s:i,s:o?}", "exit", exit, "result", result)));
+}
+
 /* The order must come at once: the stream is no right to keep for later. */
 static int serve_run(struct ctl *ctl, const char *user)
 {
@@ -32,7 +52,7 @@ static int serve_run(struct ctl *ctl, const char *user)
 
 	remote_prepare(ctl->socket, json_pack("{s:s}", "for", user));
 	umask(022);
-	return answer(remote_run(order, true));
+	return field_true(order, "streams") ? serve_upload(order) : answer(remote_run(order, true));
 }
 
 /* Any reader can send the order, so it must be a list, and gets only a reader's rights. */

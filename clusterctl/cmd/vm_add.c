@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm add and vm dumpxml: definitions that come and go as files. */
+/* vm add and vm clone, which make a VM, and vm dumpxml, which prints what vm add takes. */
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/import/clone.h"
 #include "clusterctl/import/new_vm.h"
 #include "clusterctl/vm/definition.h"
 #include "domain/device/tpm.h"
@@ -53,6 +54,16 @@ int cmd_vm_add(struct ctl *ctl, const struct cli_call *call)
 	if (new_vm_is_asked(call))
 		return new_vm_make(ctl, call, buf_str(&xml));
 	return definition_add(ctl, call, buf_str(&xml), &added);
+}
+
+int cmd_vm_clone(struct ctl *ctl, const struct cli_call *call)
+{
+	_cleanup_(clone_freep) struct clone *clone = NULL;
+	struct ctl_error error = { 0 };
+
+	if (!clone_open(ctl, call, false, &clone, &error))
+		return ctl_fail(ctl, &error);
+	return clone_make(clone);
 }
 
 int cmd_vm_dumpxml(struct ctl *ctl, const struct cli_call *call)

@@ -283,6 +283,19 @@ static const char *choose_format(const struct cli_call *call, const char *path,
 
 /* ---- vm disk ---- */
 
+static char *directory_of_disk(const char *path)
+{
+	return mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+}
+
+/* Only a node that reaches the volume can tell: the directory must exist. */
+static bool is_missing(const char *path)
+{
+	_cleanup_(freep) char *directory = directory_of_disk(path);
+
+	return access(path, F_OK) < 0 && errno == ENOENT && access(directory, F_OK) == 0;
+}
+
 static bool disk_create_file(struct ctl *ctl, const char *path, const char *format,
 			     const char *size, struct ctl_error *ret_error)
 {
@@ -296,6 +309,10 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 					    size);
 		return false;
 	}
+	if (cli_has(ctl->call, "plan"))
+		return is_missing(path) ||
+		       CTL_REFUSE(ret_error, "invalid", "%s cannot be created, because it already "
+				  "exists or its directory does not", path);
 	/* qemu-img would write over what is there. */
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0) {
@@ -314,19 +331,6 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot create %s: %s", path, why);
 	unlink(path);
 	return false;
-}
-
-static char *directory_of_disk(const char *path)
-{
-	return mem_strndup(path, (size_t)(strrchr(path, '/') - path));
-}
-
-/* Only a node that reaches the volume can tell: the directory must exist. */
-static bool is_missing(const char *path)
-{
-	_cleanup_(freep) char *directory = directory_of_disk(path);
-
-	return access(path, F_OK) < 0 && errno == ENOENT && access(directory, F_OK) == 0;
 }
 
 static bool disk_prepare_file(struct ctl *ctl, const struct cli_call *call, const char *path,
@@ -361,7 +365,7 @@ static int disk_send_add(struct ctl *ctl, const struct cli_call *call, const cha
 	int exit;
 
 	if (!ctl_change(ctl, request, &verdict, &error)) {
-		if (cli_has(call, "size") && error.exit != EXIT_UNKNOWN)
+		if (cli_has(call, "size") && !cli_has(call, "plan") && error.exit != EXIT_UNKNOWN)
 			unlink(path);
 		return ctl_fail(ctl, &error);
 	}
@@ -379,6 +383,8 @@ static json_t *disk_request(const struct cli_call *call, const char *path, const
 	put_text(request, "format", format);
 	put_text(request, "target", cli_value(call, "target"));
 	json_object_set_new(request, "readonly", json_boolean(cli_has(call, "readonly")));
+	if (cli_has(call, "plan"))
+		json_object_set_new(request, "plan", json_true());
 	return request;
 }
 
@@ -415,7 +421,8 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 		return false;
 	guess_target(vm, target);
 	new_disks_place(disks, 0, wanted && text_valid_name(wanted, 8) ? wanted : target);
-	return new_disks_make(disks, ctl, ret_error);
+	return cli_has(call, "plan") ? new_disks_fit(disks, ret_error)
+				     : new_disks_make(disks, ctl, ret_error);
 }
 
 static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
@@ -447,19 +454,9 @@ static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
 	return exit;
 }
 
-/* By its name, or by the first volume descriptor of ISO 9660 or UDF. */
 static bool looks_like_cd(const char *path)
 {
-	enum { DESCRIPTOR_AT = 32769, ID_SIZE = 5 };
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	char id[ID_SIZE + 1] = "";
-
-	if (fd >= 0 && pread(fd, id, ID_SIZE, DESCRIPTOR_AT) != ID_SIZE)
-		id[0] = '\0';
-	if (fd >= 0)
-		close(fd);
-	return ends_in(path, ".iso") || ends_in(path, ".ISO") || strcmp(id, "CD001") == 0 ||
-	       strcmp(id, "BEA01") == 0;
+	return ends_in(path, ".iso") || ends_in(path, ".ISO") || cd_image_has_signature(path);
 }
 
 /* A guest that writes to an ISO damages it for every other VM. */

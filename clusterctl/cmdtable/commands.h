@@ -25,7 +25,11 @@ command_fn cmd_vm_list, cmd_vm_show, cmd_vm_dumpxml;
 command_fn cmd_vm_add, cmd_vm_import, cmd_vm_edit, cmd_vm_remove, cmd_vm_set, cmd_vm_rename;
 command_fn cmd_vm_snapshot_list, cmd_vm_snapshot_add, cmd_vm_snapshot_revert;
 command_fn cmd_vm_snapshot_remove, cmd_vm_disk_move, cmd_vm_disk_track;
-command_fn cmd_vm_clone;
+command_fn cmd_vm_clone, cmd_vm_spec, cmd_vm_apply;
+command_fn cmd_volume_content, cmd_image_list, cmd_image_upload, cmd_image_fetch, cmd_image_remove;
+command_fn cmd_node_power_on, cmd_node_updates, cmd_maintain_log, cmd_fence_agents;
+command_fn cmd_rule_list, cmd_rule_set; /* without VMs, the second removes the rule */
+extern const char *const rule_kinds[];
 command_fn cmd_vm_backup_now, cmd_vm_backup_cancel;
 command_fn cmd_vm_backup_list, cmd_vm_backup_restore, cmd_vm_backup_remove;
 command_fn cmd_vm_backup_verify, cmd_vm_backup_mount, cmd_vm_backup_unmount;

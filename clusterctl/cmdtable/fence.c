@@ -19,6 +19,16 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl fence list",
 	},
 	{
+		.words = "fence agents",
+		.args = { { "AGENT", CLI_TEXT, CLI_OPTIONAL } },
+		.run = cmd_fence_agents,
+		.brief = "list the fence agents, or an agent's parameters",
+		.help = "Lists the fence agents that are installed on this node. With AGENT, it "
+			"lists the parameters that fence add accepts for that agent, or says why "
+			"the agent is not suitable.",
+		.example = "  clusterctl fence agents fence_ipmilan",
+	},
+	{
 		.words = "fence add",
 		.args = { { "NAME", CLI_TEXT, CLI_ONE },
 			  { "AGENT", CLI_TEXT, CLI_ONE },
@@ -30,6 +40,7 @@ static const struct cli_command commands[] = {
 			ASK_PASSWORD,
 			READ_SECRETS,
 			NO_TEST,
+			{ "test-first", NULL, "save nothing unless the device passes its test" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_add,
@@ -72,6 +83,7 @@ static const struct cli_command commands[] = {
 			ASK_PASSWORD,
 			READ_SECRETS,
 			NO_TEST,
+			{ "test-first", NULL, "save nothing unless the device passes its test" },
 		},
 		.flags = CLI_CHANGES,
 		.run = cmd_fence_set,

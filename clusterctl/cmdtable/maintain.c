@@ -43,6 +43,15 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl maintain status",
 	},
 	{
+		.words = "maintain log",
+		.args = { { "NODE", CLI_NODE, CLI_ONE } },
+		.run = cmd_maintain_log,
+		.brief = "show the output of patching on a node",
+		.help = "Prints what apt or your own commands have written on a node since the "
+			"last patching began. It comes from that node's journal.",
+		.example = "  clusterctl maintain log n2",
+	},
+	{
 		.words = "maintain pause",
 		.run = cmd_maintain_pause,
 		.brief = "pause patching before the next node",

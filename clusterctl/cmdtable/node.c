@@ -95,6 +95,31 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl node resume n2 --failback",
 	},
 	{
+		.words = "node power-on",
+		.args = { { "NAME", CLI_NODE, CLI_ONE } },
+		.options = {
+			ONLY_PLAN,
+		},
+		.role = ROLE_OPERATOR,
+		.flags = CLI_CHANGES,
+		.run = cmd_node_power_on,
+		.brief = "power a node on through its fence device",
+		.help = "Asks a fence device to power on a node that is off. The command ends "
+			"when the device has done so; the node rejoins the cluster after it has "
+			"booted.",
+		.example = "  clusterctl node power-on n3",
+	},
+	{
+		.words = "node updates",
+		.args = { { "NAME", CLI_NODE, CLI_OPTIONAL } },
+		.run = cmd_node_updates,
+		.brief = "show the package updates that wait on the nodes",
+		.help = "Counts the updates of each node, or lists those of one node. It uses the "
+			"package lists from the node's last apt update, and changes nothing.",
+		.example = "  clusterctl node updates\n"
+			   "  clusterctl node updates n1",
+	},
+	{
 		.words = "node set",
 		.args = { { "NAME", CLI_NODE, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
 		.options = { ONLY_PLAN },

@@ -105,6 +105,43 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl balance resume",
 	},
 	{
+		.words = "rule list",
+		.role = ROLE_READER,
+		.run = cmd_rule_list,
+		.brief = "list placement rules, and whether they hold",
+		.help = "Lists each label of the VM settings apart, spread, together and near "
+			"with its VMs, and checks it against the nodes on which they run now.",
+		.example = "  clusterctl rule list",
+	},
+	{
+		.words = "rule set",
+		.args = { { "KIND", CLI_TEXT, CLI_ONE, rule_kinds }, { "LABEL", CLI_TEXT, CLI_ONE },
+			  { "VM", CLI_VM, CLI_MANY } },
+		.options = {
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_rule_set,
+		.brief = "keep VMs apart or together",
+		.help = "Gives the label to exactly these VMs, in one change. KIND is apart or "
+			"together, or spread or near for a rule that applies only if capacity "
+			"allows.",
+		.example = "  clusterctl rule set apart db db1 db2",
+	},
+	{
+		.words = "rule remove",
+		.args = { { "KIND", CLI_TEXT, CLI_ONE, rule_kinds },
+			  { "LABEL", CLI_TEXT, CLI_ONE } },
+		.options = {
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_rule_set,
+		.brief = "remove a placement rule",
+		.help = "Takes the label from all VMs that have it, in one change.",
+		.example = "  clusterctl rule remove apart db",
+	},
+	{
 		.words = "consolidate",
 		.role = ROLE_OPERATOR,
 		.plan_role = ROLE_READER,

@@ -418,10 +418,11 @@ static const struct cli_command commands[] = {
 		.flags = CLI_CHANGES | CLI_ONE_VM,
 		.job = "clone",
 		.run = cmd_vm_clone,
-		.brief = "create a new VM from a template or a stopped VM",
-		.help = "Copies a template or a stopped VM, and starts the copy. The clone has a "
-			"new UUID and new MAC addresses. A linked clone holds only its own "
-			"changes, and always depends on its template's disks.",
+		.brief = "create a new VM as a copy of a template or a VM",
+		.help = "Copies a template or a VM, and starts the copy. A running VM is copied "
+			"from a temporary snapshot. The clone has a new UUID and new MAC "
+			"addresses. A linked clone holds only its own changes, and always depends "
+			"on its template's disks.",
 		.example = "  clusterctl vm clone web1 web2\n"
 			   "  clusterctl vm clone debian web3 --linked \\\n"
 			   "      --cloud-init user=admin,ssh-key=admin.pub,ip=dhcp",
@@ -460,6 +461,43 @@ static const struct cli_command commands[] = {
 			   "  clusterctl vm set web1 memory=8G vcpus=4",
 	},
 	{
+		.words = "vm spec",
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.role = ROLE_READER,
+		.reads_as_root = true,
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_spec,
+		.brief = "print a VM's hardware and settings as JSON",
+		.help = "Prints the spec of a VM, which says what it should be, with a short "
+			"status and an ETag. You can edit the output, and give it to vm apply.",
+		.example = "  clusterctl vm spec web1 > web1.json",
+	},
+	{
+		.words = "vm apply",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "FILE", CLI_FILE, CLI_ONE } },
+		.options = {
+			{ "if-match", "ETAG",
+			  "refuse if the VM has changed since vm spec printed this ETag" },
+			{ "create-only", NULL, "refuse if the VM already exists" },
+			{ "clone-of", "VM", "begin a new VM as a clone of this one", CLI_VM },
+			{ "linked", NULL, "make that a linked clone of a template" },
+			{ "restart", NULL, "stop and start the VM if a change waits for that" },
+			{ "delete-disks", NULL,
+			  "delete the data of disks that the spec leaves out" },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES | CLI_ONE_VM,
+		.job = "clone",
+		.run = cmd_vm_apply,
+		.brief = "create or change a VM to match a spec",
+		.help = "Reads a spec in JSON from FILE, or from stdin if FILE is -. All "
+			"differences become one change, and a refusal changes nothing. Fields "
+			"that are left out stay as they are. No disk is deleted and no VM "
+			"restarts unless an option allows it.",
+		.example = "  clusterctl vm apply web1 web1.json --plan\n"
+			   "  clusterctl vm apply web2 web.json --clone-of debian --linked",
+	},
+	{
 		.words = "vm rename",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NEW-NAME", CLI_TEXT, CLI_ONE } },
 		.options = { ONLY_PLAN },
@@ -493,6 +531,7 @@ static const struct cli_command commands[] = {
 			{ "target", "TARGET",
 			  "device name in the guest, like vdb (default: the next free name)" },
 			{ "readonly", NULL, "attach the disk read-only" },
+			ONLY_PLAN,
 			NEXT_START,
 		},
 		.flags = CLI_CHANGES,

@@ -91,6 +91,18 @@ static const struct cli_command commands[] = {
 			   "--existing",
 	},
 	{
+		.words = "volume content",
+		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
+		.role = ROLE_READER,
+		.reads_as_root = true,
+		.run = cmd_volume_content,
+		.brief = "list the files on a volume, and who uses them",
+		.help = "Lists the ISOs, images, disks and other files of a volume, each with the "
+			"VMs that use it. An orphan is a disk that no VM of this cluster uses; "
+			"image remove deletes it.",
+		.example = "  clusterctl volume content data1",
+	},
+	{
 		.words = "volume vms",
 		.role = ROLE_READER,
 		.reads_as_root = true,
@@ -190,6 +202,66 @@ static const struct cli_command commands[] = {
 			"typing the volume name. To stop using a volume temporarily, take it "
 			"offline instead.",
 		.example = "  clusterctl volume remove data1",
+	},
+	{
+		.words = "image list",
+		.args = { { "VOLUME", CLI_VOLUME, CLI_OPTIONAL } },
+		.role = ROLE_READER,
+		.reads_as_root = true,
+		.run = cmd_image_list,
+		.brief = "list ISOs and disk images",
+		.help = "Lists the ISOs and the uploaded disk images of one volume, or of all "
+			"volumes. Other commands take such a file as VOLUME:FILE.",
+		.example = "  clusterctl image list",
+	},
+	{
+		.words = "image upload",
+		.args = { { "VOLUME", CLI_VOLUME, CLI_ONE }, { "FILE", CLI_FILE, CLI_ONE } },
+		.options = {
+			{ "name", "NAME", "store the file under this name" },
+			{ "checksum", "SUM", "expected checksum, as sha256:HEX or sha512:HEX" },
+			{ "size", "BYTES", "exact length of the content on stdin" },
+			{ "acknowledge", NULL,
+			  "for programs: print a line of JSON for each MiB received" },
+			ONLY_PLAN,
+		},
+		.job = "upload",
+		.run = cmd_image_upload,
+		.brief = "copy an ISO or a disk image to a volume",
+		.help = "Stores a file ending in .iso in the volume's directory iso, and one "
+			"ending in .qcow2, .img or .raw in images. If FILE is -, the content is "
+			"read from stdin. An upload that fails or is too large leaves nothing "
+			"behind.",
+		.example = "  clusterctl image upload data1 debian-13-netinst.iso",
+	},
+	{
+		.words = "image fetch",
+		.args = { { "VOLUME", CLI_VOLUME, CLI_ONE }, { "URL", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "name", "NAME", "store the file under this name" },
+			{ "checksum", "SUM", "expected checksum, as sha256:HEX or sha512:HEX" },
+			ONLY_PLAN,
+		},
+		.job = "fetch",
+		.run = cmd_image_fetch,
+		.brief = "download an ISO or a disk image to a volume",
+		.help = "Downloads a file from this node by HTTPS or HTTP, checks it, and stores "
+			"it as image upload does.",
+		.example = "  clusterctl image fetch data1 $URL --checksum sha256:$SUM",
+	},
+	{
+		.words = "image remove",
+		.args = { { "VOLUME:FILE", CLI_TEXT, CLI_ONE } },
+		.options = {
+			ONLY_PLAN,
+			NO_QUESTION,
+		},
+		.run = cmd_image_remove,
+		.brief = "delete an ISO, an image or an orphaned disk",
+		.help = "Deletes a file that volume content lists. It refuses a file that a VM "
+			"uses, that QEMU has open, or that another image on the volume is built "
+			"on.",
+		.example = "  clusterctl image remove data1:iso/debian-13-netinst.iso",
 	},
 };
 

@@ -33,4 +33,9 @@ static inline void gather_note_missing(struct gathering *gathering, const char *
 			      json_pack("{s:s,s:s}", "part", part, "why", why));
 }
 
+/* Fetches one log of a node, from since_ms until now. False with a sentence in the log's `why`. */
+struct node_log;
+bool gather_one_log(struct ctl *ctl, const json_t *node, const char *source, uint64_t since_ms,
+		    struct node_log *log);
+
 #endif

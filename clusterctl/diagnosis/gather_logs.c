@@ -198,3 +198,16 @@ void gather_logs(struct gathering *gathering)
 			gather_node(gathering, field_number(node, "id"), folder);
 	}
 }
+
+bool gather_one_log(struct ctl *ctl, const json_t *node, const char *source, uint64_t since_ms,
+		    struct node_log *log)
+{
+	struct gathering gathering = { ctl, .end_ms = clock_ms() + LOCAL_READ_MS,
+				       .window = { .since_ms = since_ms,
+						   .until_ms = clock_wall_ms() } };
+
+	if (field_true(node, "member"))
+		return fetch_log(&gathering, field_number(node, "id"), source, log) == GOT;
+	buf_append_str(&log->why, "the node is down or unreachable");
+	return false;
+}

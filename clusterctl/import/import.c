@@ -338,6 +338,25 @@ void import_warn_of_joined(const char *one, const char *other, const char *bridg
 		"bridge=BRIDGE.", one, other, bridge);
 }
 
+/* A VM has to start on any node, so all must have the firmware. */
+bool import_has_uefi(const struct import *import)
+{
+	bool any = false;
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach (import->nodes, i, node) {
+		const json_t *facts = json_object_get(node, "facts");
+
+		if (field_true(node, "witness") || !*field_text(facts, "machines"))
+			continue;
+		if (!field_true(facts, "uefi"))
+			return false;
+		any = true;
+	}
+	return any;
+}
+
 /* Nodes that have not reported yet are assumed to have KVM, as all but test clusters do. */
 bool import_has_kvm(const struct import *import)
 {

@@ -92,6 +92,8 @@ char *import_bridges(const struct import *import);
 extern const char import_bridge_page[];
 /* Whether a node has KVM for its guests. */
 bool import_has_kvm(const struct import *import);
+/* Whether all nodes have UEFI firmware for their guests. */
+bool import_has_uefi(const struct import *import);
 /* Whether the cluster would take the definition, and has no VM of that name. */
 bool import_check_definition(const struct import *import, struct ctl_error *ret_error);
 bool import_check_name(const struct import *import, struct ctl_error *ret_error);

@@ -99,30 +99,11 @@ static bool new_vm_read_disks(struct new_vm *new_vm, struct ctl_error *ret_error
 
 /* ---- a machine ---- */
 
-/* A VM has to start on any node, so all must have the firmware. */
-static bool have_uefi(const struct import *import)
-{
-	bool any = false;
-	const json_t *node;
-	size_t i;
-
-	json_array_foreach (import->nodes, i, node) {
-		const json_t *facts = json_object_get(node, "facts");
-
-		if (field_true(node, "witness") || !*field_text(facts, "machines"))
-			continue;
-		if (!field_true(facts, "uefi"))
-			return false;
-		any = true;
-	}
-	return any;
-}
-
 /* Where the variables of UEFI will be, for the caller to free; *ret NULL: it boots by BIOS. */
 static bool choose_firmware(const struct new_vm *new_vm, char **ret,
 			    struct ctl_error *ret_error)
 {
-	bool able = have_uefi(&new_vm->import), has_disk = new_vm->disks.n > 0;
+	bool able = import_has_uefi(&new_vm->import), has_disk = new_vm->disks.n > 0;
 	const char *wanted, *kept = cli_value(new_vm->import.call, "nvram");
 
 	*ret = NULL;

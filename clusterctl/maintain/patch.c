@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The programs of a turn. None has a deadline: a dpkg that is killed is worse than a late one. */
-#include <glob.h>
-#include <sys/stat.h>
-#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/maintain/turn.h"
 #include "process/clock.h"
+#include "process/node_updates.h"
 #include "process/run.h"
 #include "wire/limits.h"
 
@@ -140,34 +138,13 @@ bool turn_patch(struct turn *turn)
 
 /* ---------------------------------------------------------------- the reboot */
 
-/* Debian asks for a reboot after a new kernel only if unattended-upgrades is installed. */
-static bool kernel_is_newer_than_boot(void)
-{
-	glob_t files = { 0 };
-	struct sysinfo system = { 0 };
-	time_t boot_s;
-	bool is_newer = false;
-	struct stat st;
-
-	sysinfo(&system);
-	boot_s = (time_t)(clock_wall_ms() / 1000) - system.uptime;
-	glob("/boot/{vmlinu,initr}*", GLOB_BRACE, NULL, &files);
-	for (size_t i = 0; i < files.gl_pathc; i++)
-		is_newer |= !stat(files.gl_pathv[i], &st) && st.st_ctime > boot_s;
-	globfree(&files);
-	return is_newer;
-}
-
 bool turn_needs_reboot(const struct turn *turn)
 {
 	const char *why = NULL;
 
 	if (!field_is(turn_order(turn), "reboot", "auto"))
 		return field_is(turn_order(turn), "reboot", "yes");
-	if (access("/run/reboot-required", F_OK) == 0)
-		why = "/run/reboot-required exists";
-	else if (kernel_is_newer_than_boot())
-		why = "a kernel or initrd in /boot is newer than the last boot";
+	why = node_updates_reboot_reason();
 	if (why)
 		ctl_say("needs a reboot: %s", why);
 	return why;

@@ -13,7 +13,7 @@ enum { RESULT_MAX = 128 << 20, SAID_MAX = 1 << 20 };
 enum { COMMAND_WORDS_MAX = 3 };
 
 static const char *const impossible[] = {
-	"vm console", "vm screen", "vm edit", "create", "token", "join", "cluster restore",
+	"vm console", "vm screen", "vm edit", "create", "join", "cluster restore",
 	"node confirm-dead", "relay", "help", "peer answer", "__complete", "__session",
 	"__maintain", "validate guests", "report", NULL
 };
@@ -120,4 +120,21 @@ json_t *remote_run(const json_t *request, bool outlasts)
 	return stream_data(json_pack("{s:i,s:o?,s:s}", "exit", result.status, "result",
 				     json_loads(buf_str(&result.output), JSON_DECODE_ANY, NULL),
 				     "said", said));
+}
+
+bool remote_has_succeeded(const json_t *line, bool warns, struct ctl_error *ret_error)
+{
+	const json_t *data = json_object_get(line, "data");
+	json_t *error = json_object_get(data ? json_object_get(data, "result") : line, "error");
+	enum ctl_exit exit = data ? (enum ctl_exit)field_number(data, "exit") : EXIT_UNKNOWN;
+	const char *said = field_text(data, "said");
+
+	for (const char *at = said; warns && (at = strstr(at, "Warning: ")); at++)
+		ctl_say("%.*s", (int)strcspn(at, "\n"), at);
+	if (exit != EXIT_OK && error)
+		*ret_error = (struct ctl_error){ exit, field_text(error, "code"),
+						 field_text(error, "text"), json_incref(error) };
+	else if (exit != EXIT_OK)
+		*ret_error = ctl_error_make(exit, "failed", "%s", said);
+	return exit == EXIT_OK;
 }

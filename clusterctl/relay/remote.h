@@ -31,4 +31,7 @@ json_t *remote_run(const json_t *request, bool outlasts);
 /* Once before that, and before any thread. login: for all connections; NULL: none. Taken. */
 void remote_prepare(const char *socket, json_t *login);
 
+/* Turns a line of remote_run() into an error, if it is one. warns: its warnings are repeated. */
+bool remote_has_succeeded(const json_t *line, bool warns, struct ctl_error *ret_error);
+
 #endif

@@ -2,6 +2,7 @@
 #include "clusterctl/vm/cd_image.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -149,4 +150,17 @@ bool cd_image_edit_is_fit(struct ctl *ctl, const char *before, const char *after
 				item->name, item->target);
 	}
 	return true;
+}
+
+bool cd_image_has_signature(const char *path)
+{
+	enum { DESCRIPTOR_AT = 32769, ID_SIZE = 5 };
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char id[ID_SIZE + 1] = "";
+
+	if (fd >= 0 && pread(fd, id, ID_SIZE, DESCRIPTOR_AT) != ID_SIZE)
+		id[0] = '\0';
+	if (fd >= 0)
+		close(fd);
+	return strcmp(id, "CD001") == 0 || strcmp(id, "BEA01") == 0;
 }

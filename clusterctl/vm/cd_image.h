@@ -14,4 +14,7 @@ bool cd_image_is_fit(struct ctl *ctl, const char *path, struct ctl_error *ret_er
 bool cd_image_edit_is_fit(struct ctl *ctl, const char *before, const char *after,
 			  struct ctl_error *ret_error);
 
+/* Whether the file has the first volume descriptor of ISO 9660 or UDF. */
+bool cd_image_has_signature(const char *path);
+
 #endif

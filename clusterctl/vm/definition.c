@@ -30,17 +30,7 @@ static bool put_bool(json_t *request, const char *field, const char *value)
 
 static bool put_names(json_t *request, const char *field, const char *value)
 {
-	json_t *names = json_array();
-
-	while (*value) {
-		size_t len = strcspn(value, ",");
-
-		if (len)
-			json_array_append_new(names, json_stringn(value, len));
-		value += len;
-		value += *value == ',';
-	}
-	json_object_set_new(request, field, names);
+	json_object_set_new(request, field, arguments_split(value));
 	return true;
 }
 

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
@@ -360,19 +361,21 @@ bool new_disk_volume_is_mounted(const json_t *volume)
 }
 
 static bool disks_check_room(const struct new_disks *disks, const json_t *volume,
-			     const struct incoming *incoming, struct ctl_error *ret_error)
+			     struct ctl_error *ret_error)
 {
 	char wanted[TEXT_QUANTITY_SIZE], there[TEXT_QUANTITY_SIZE];
 	const char *name = field_text(volume, "name");
 	uint64_t now = 0, later = 0, free_bytes;
+	struct statvfs space;
 
 	for (size_t i = 0; i < disks->n; i++)
 		if (disks->disks[i].volume == volume) {
 			later += disks->disks[i].bytes;
 			now += disks->disks[i].thin ? 0 : disks->disks[i].bytes;
 		}
-	if (staging_free_bytes(incoming, &free_bytes) < 0)
+	if (statvfs(field_text(volume, "target"), &space) < 0)
 		return true;
+	free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
 	text_format_bytes(there, free_bytes);
 	if (now > free_bytes) {
 		*ret_error =
@@ -395,7 +398,7 @@ static bool disks_create_files(struct new_disks *disks, const json_t *volume,
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (!disks_check_room(disks, volume, incoming, ret_error))
+	if (!disks_check_room(disks, volume, ret_error))
 		return false;
 	for (size_t i = 0; i < disks->n; i++) {
 		struct new_disk *disk = &disks->disks[i];
@@ -419,20 +422,22 @@ static bool disks_create_files(struct new_disks *disks, const json_t *volume,
 	return false;
 }
 
+static bool disks_check_mounted(const json_t *volume, struct ctl_error *ret_error)
+{
+	return new_disk_volume_is_mounted(volume) ||
+	       CTL_REFUSE(ret_error, "not-ready", "volume %s is not mounted on this node: create "
+			  "the disk on a node that has it mounted (clusterctl volume list)",
+			  field_text(volume, "name"));
+}
+
 static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 			struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	struct incoming *incoming;
 
-	if (!new_disk_volume_is_mounted(first->volume)) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "volume %s is not mounted on this node: create the "
-					    "disk on a node that has it mounted (clusterctl volume "
-					    "list)",
-					    field_text(first->volume, "name"));
+	if (!disks_check_mounted(first->volume, ret_error))
 		return false;
-	}
 	if (staging_join(disk_volume_path(first), first->directory ?: disks->vm, &incoming,
 			 &why) < 0) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", buf_str(&why));
@@ -449,6 +454,16 @@ static bool is_first_of_volume(const struct new_disks *disks, size_t disk)
 		    !disks->disks[i].is_there)
 			return false;
 	return !disks->disks[disk].is_there;
+}
+
+bool new_disks_fit(const struct new_disks *disks, struct ctl_error *ret_error)
+{
+	for (size_t i = 0; i < disks->n; i++)
+		if (is_first_of_volume(disks, i) && !disks->disks[i].is_device &&
+		    (!disks_check_mounted(disks->disks[i].volume, ret_error) ||
+		     !disks_check_room(disks, disks->disks[i].volume, ret_error)))
+			return false;
+	return true;
 }
 
 static const char *disk_base_name(const struct new_disk *disk)

@@ -22,7 +22,10 @@ noinst_LIBRARIES += %D%/libapi.a
 	%D%/sentences.h \
 	%D%/stream.c \
 	%D%/stream.h \
-	%D%/severity.h
+	%D%/severity.h \
+	%D%/vm_spec.c \
+	%D%/vm_spec.def \
+	%D%/vm_spec.h
 
 unit_tests += tests/unit/api/test_health
 EXTRA_DIST += %D%/README.md

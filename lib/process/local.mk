@@ -16,6 +16,8 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/gzip.h \
 	%D%/node_log.c \
 	%D%/node_log.h \
+	%D%/node_updates.c \
+	%D%/node_updates.h \
 	%D%/priority.c \
 	%D%/priority.h \
 	%D%/run.c \

@@ -17,6 +17,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/secret_text.h"
+#include "process/node_updates.h"
 #include "process/run.h"
 
 enum { QEMU_FILE_MAX = 256 << 10, CONF_FILE_MAX = 64 << 10, WHY_MAX = 200, NOT_FOUND = 127 };
@@ -31,6 +32,7 @@ static const struct journal {
 } journals[] = {
 	{ "clusterd", { "--unit=clusterd.service", "--unit=clusterd-*" } },
 	{ "corosync", { "--unit=corosync.service" } },
+	{ "patching", { "--unit=clusterd-maintain.service" } },
 	{ "libvirt", { "--unit=libvirtd.service", "--unit=virtqemud.service",
 		       "--unit=virtproxyd.service", "--unit=virtlogd.service" } },
 	{ "storage", { "--unit=iscsid.service", "--unit=multipathd.service",
@@ -283,6 +285,9 @@ bool node_log_read(const struct node_log_query *query, struct node_log *log)
 {
 	_cleanup_(buf_free) struct buf raw = { 0 };
 
+	/* Names of packages are no secrets, but some look like the names of secrets. */
+	if (strcmp(query->source, "updates") == 0)
+		return node_updates_read(query->timeout_ms, &log->text, &log->why);
 	if (!read_source(query, &raw, log))
 		return false;
 	secret_text_remove(buf_str(&raw), raw.len, &log->text);

@@ -17,7 +17,10 @@ enum {
 	NODE_LOG_ENTRIES_MAX = 20000,
 };
 
-/* The names of the logs, up to a NULL. "system" has versions and configuration files. */
+/*
+ * The names of the logs of a report, up to a NULL. "system" has versions and configuration files.
+ * There are two more: "patching" is a part of "clusterd", and "updates" is node_updates_read().
+ */
 extern const char *const node_log_sources[];
 
 struct node_log_query {

@@ -289,6 +289,24 @@ static bool told_to_stop(const struct running *child)
 	return poll(fds, 2, 0) > 0;
 }
 
+static int pipe_take(int *end)
+{
+	int fd = *end;
+
+	*end = -1;
+	return fd;
+}
+
+int run_take_input(struct running *child)
+{
+	return pipe_take(&child->in);
+}
+
+int run_take_output(struct running *child)
+{
+	return pipe_take(&child->out);
+}
+
 int run_finish(struct running *child, const void *input, size_t len, uint64_t timeout_ms,
 	       struct run_result *ret)
 {
@@ -296,7 +314,7 @@ int run_finish(struct running *child, const void *input, size_t len, uint64_t ti
 	uint64_t begun_ms = clock_ms();
 	uint64_t end_ms = timeout_ms == RUN_FOREVER ? UINT64_MAX : begun_ms + timeout_ms;
 	bool stop = told_to_stop(child);
-	int r = stop ? 0 : give_input(child, input, len);
+	int r = stop || child->in < 0 ? 0 : give_input(child, input, len);
 
 	if (r < 0) {
 		run_drop(child);

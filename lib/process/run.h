@@ -73,6 +73,9 @@ int run_start(const struct run *run, struct running **ret);
  */
 int run_finish(struct running *running, const void *input, size_t len, uint64_t timeout_ms,
 	       struct run_result *ret);
+/* These hand our end of its stdin or stdout to the caller, for a stream of any length. */
+int run_take_input(struct running *running);
+int run_take_output(struct running *running);
 /* Does not wait. */
 bool run_has_ended(const struct running *running);
 /* Ends it. NULL is fine. */

@@ -272,7 +272,7 @@ static void check_asked_kind(const Wire__FenceCall *call)
 	_cleanup_(freep) char *text = NULL;
 
 	stage.power = false;
-	if (fence_call_kind(call->agent, 1000, &text) == FENCE_KIND_POWER)
+	if (fence_call_kind(call->agent, 1000, fence_metadata_form, &text) == FENCE_KIND_POWER)
 		check_params(text);
 	else if (fence_name_ok(call->agent))
 		fuzz_sentence(text, WIRE_TEXT_MAX, "why an agent is not taken");

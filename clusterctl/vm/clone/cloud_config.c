@@ -3,9 +3,11 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "base/secret_name.h"
 #include "base/spelling.h"
@@ -105,13 +107,8 @@ static int take_file(json_t *values, const char *path, struct buf *why)
 }
 
 /* cloud-init ignores user data that does not say what it is, and only its log tells. */
-static int take_user_data(json_t *values, const char *path, struct buf *why)
+static int check_user_data(const char *text, const char *path, struct buf *why)
 {
-	const char *text;
-
-	if (take_file(values, path, why) < 0)
-		return -EINVAL;
-	text = json_string_value(json_array_get(values, 0));
 	text += strspn(text, " \t\r\n");
 	if (starts_with(text, "#cloud-") || starts_with(text, "#!") ||
 	    starts_with(text, "#include") || starts_with(text, "## template:") ||
@@ -120,6 +117,13 @@ static int take_user_data(json_t *values, const char *path, struct buf *why)
 		return 0;
 	return cloud_refuse(why, "%s would be ignored by cloud-init: its first line must be "
 			    "#cloud-config, or #! for a script", path);
+}
+
+static int take_user_data(json_t *values, const char *path, struct buf *why)
+{
+	if (take_file(values, path, why) < 0)
+		return -EINVAL;
+	return check_user_data(json_string_value(json_array_get(values, 0)), path, why);
 }
 
 /* "ssh-ed25519 AAAA… comment": the first four bytes of every key are a small number. */
@@ -456,4 +460,85 @@ json_t *cloud_config_files(const struct cloud_config *config, const char *vm, co
 	else if (cloud_config_needs_mac(config))
 		json_object_set_new(files, "network-config", make_network_config(config, mac));
 	return files;
+}
+
+/* ---- as a part of a spec ---- */
+
+static const struct cloud_field {
+	const char *name, *key;
+	enum { CLOUD_TEXT, CLOUD_LIST, CLOUD_KEYS, CLOUD_FILE } kind;
+} cloud_fields[] = {
+	{ "user", "user" },
+	{ "ssh_keys", "ssh-key", CLOUD_KEYS },
+	{ "hostname", "hostname" },
+	{ "ip", "ip" },
+	{ "gateway", "gateway" },
+	{ "dns", "dns", CLOUD_LIST },
+	{ "search", "search", CLOUD_LIST },
+	{ "user_data", "user-data", CLOUD_FILE },
+	{ "network_config", "network-config", CLOUD_FILE },
+};
+
+static int cloud_take_field(struct cloud_config *config, const struct cloud_field *field,
+			    const char *text, struct buf *why)
+{
+	_cleanup_(freep) char *copy = mem_strdup(text);
+	char *rest = *text ? copy : NULL;
+	int r = 0;
+
+	if (rest && field->kind == CLOUD_FILE) {
+		json_object_set_new(config->values, field->key, json_pack("[s]", text));
+		return strcmp(field->key, "user-data") ? 0
+						       : check_user_data(text, field->name, why);
+	}
+	if (field->kind == CLOUD_KEYS && !is_public_key(text))
+		return cloud_refuse(why, "ssh_keys must be public keys, like ssh-ed25519 AAAA...");
+	while (r == 0 && rest) {
+		const char *value = strsep(&rest, field->kind == CLOUD_TEXT ? "," : "");
+		_cleanup_(freep) char *pair = mem_printf("%s=%s", field->key, value);
+
+		r = cloud_take_pair(config, pair, &(const struct cloud_key *){ NULL }, why);
+	}
+	return r;
+}
+
+int cloud_config_take_spec(struct cloud_config *config, const json_t *spec, struct buf *why)
+{
+	int r = 0;
+
+	config->values = json_object();
+	for (size_t f = 0; r == 0 && f < ARRAY_SIZE(cloud_fields); f++) {
+		const json_t *value = json_object_get(spec, cloud_fields[f].name);
+
+		if (json_is_string(value))
+			r = cloud_take_field(config, &cloud_fields[f], json_string_value(value),
+					     why);
+		for (size_t i = 0; r == 0 && i < json_array_size(value); i++)
+			r = cloud_take_field(config, &cloud_fields[f],
+					     json_string_value(json_array_get(value, i)) ?: "",
+					     why);
+	}
+	return r ?: cloud_config_check(config, why);
+}
+
+json_t *cloud_config_spec(const struct cloud_config *config)
+{
+	json_t *spec = json_object();
+
+	for (size_t f = 0; f < ARRAY_SIZE(cloud_fields); f++) {
+		const struct cloud_field *field = &cloud_fields[f];
+		json_t *values = values_of(config, field->key), *value;
+		_cleanup_(freep) char *text = arguments_join(values);
+
+		if (field->kind == CLOUD_LIST || field->kind == CLOUD_KEYS)
+			value = json_copy(values) ?: json_array();
+		else if (!values)
+			value = json_null();
+		else if (field->kind == CLOUD_FILE)
+			value = json_sprintf("%016" PRIx64, digest_bytes(text, strlen(text)));
+		else
+			value = json_string(text);
+		json_object_set_new(spec, field->name, value);
+	}
+	return spec;
 }

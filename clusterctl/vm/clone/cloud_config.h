@@ -20,6 +20,10 @@ struct cloud_config {
 
 /* Takes "KEY=VALUE,...", and reads the files that it names. -EINVAL with a sentence. */
 int cloud_config_take(struct cloud_config *config, const char *word, struct buf *why);
+/* Takes the cloud_init of a spec (api/vm_spec.h), which names no files. -EINVAL with a sentence. */
+int cloud_config_take_spec(struct cloud_config *config, const json_t *spec, struct buf *why);
+/* Returns it as the cloud_init of a spec, with a digest in place of each file's content. */
+json_t *cloud_config_spec(const struct cloud_config *config);
 /* Whether all that was taken goes together. -EINVAL with a sentence. */
 int cloud_config_check(const struct cloud_config *config, struct buf *why);
 /* Adds a sentence for each thing that is taken, but may not work in the guest. */

@@ -6,12 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/vm_spec.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "domain/boot_medium.h"
 #include "domain/clone.h"
 #include "domain/hardware.h"
+#include "file/file.h"
 #include "wire/message.h"
 
 static const char seed_tool[] = "genisoimage";
@@ -39,16 +41,15 @@ bool seed_read(struct seed *seed, const struct cli_call *call, struct ctl_error 
 		if (strcmp(call->given[i].option->name, "cloud-init") == 0)
 			r = cloud_config_take(&seed->config, call->given[i].value, &why);
 	if (r < 0 || cloud_config_check(&seed->config, &why) < 0)
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "--cloud-init: %s",
-					    buf_str(&why));
-	else if (seed_is_asked(seed) && !subprocess_is_there(seed_tool))
-		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "--cloud-init needs a program to create the seed "
-					    "image: run apt install %s on this node",
-					    seed_tool);
-	else
-		return true;
-	return false;
+		return CTL_REFUSE(ret_error, "invalid", "--cloud-init: %s", buf_str(&why));
+	return !seed_is_asked(seed) || seed_has_tool(ret_error);
+}
+
+bool seed_has_tool(struct ctl_error *ret_error)
+{
+	return subprocess_is_there(seed_tool) ||
+	       CTL_REFUSE(ret_error, "not-ready", "--cloud-init needs a program to create the seed "
+			  "image: run apt install %s on this node", seed_tool);
 }
 
 void seed_free(struct seed *seed)
@@ -134,6 +135,36 @@ static int seed_write_part(const char *directory, const char *name, const json_t
 	return close(fd) < 0 && r == 0 ? -errno : r;
 }
 
+static int seed_write_note(const struct seed *seed, const char *directory)
+{
+	_cleanup_(freep) char *path = mem_printf("%s%s", directory, strrchr(seed->path, '/'));
+	json_auto_t *spec = cloud_config_spec(&seed->config);
+	_cleanup_(freep) char *note = json_dumps(spec, JSON_COMPACT);
+	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return -errno;
+	return strlen(note) < SEED_NOTE_SIZE ? file_write_synced(fd, note, strlen(note)) : 0;
+}
+
+int seed_read_spec(const char *path, json_t **ret)
+{
+	_cleanup_(closep) int fd = file_open_regular(path);
+	_cleanup_(freep) char *note = mem_new_array(char, SEED_NOTE_SIZE);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	json_auto_t *spec = NULL;
+
+	if (fd < 0)
+		return fd;
+	if (read(fd, note, SEED_NOTE_SIZE - 1) < 0)
+		return -errno;
+	*ret = cloud_config_spec(&(struct cloud_config){ 0 });
+	spec = json_pack("{s:o?}", "cloud_init", json_loads(note, 0, NULL));
+	if (vm_spec_check(spec, &why))
+		json_object_update(*ret, json_object_get(spec, "cloud_init"));
+	return 0;
+}
+
 bool seed_write(const struct seed *seed, const char *directory, struct ctl_error *ret_error)
 {
 	_cleanup_(subprocess_free) struct subprocess tool = { .directory = directory };
@@ -154,6 +185,8 @@ bool seed_write(const struct seed *seed, const char *directory, struct ctl_error
 		why = mem_strdup(strerror(-r));
 	else if ((r = subprocess_run(&tool)) < 0)
 		why = subprocess_why(&tool, r);
+	else if ((r = seed_write_note(seed, directory)) < 0)
+		why = mem_strdup(strerror(-r));
 	json_object_foreach(seed->files, name, content) {
 		_cleanup_(freep) char *path = mem_printf("%s/%s", directory, name);
 

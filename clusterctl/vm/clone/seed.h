@@ -3,6 +3,9 @@
  * Seed: the image from which cloud-init sets a guest up at its first start, an ISO 9660 file system
  * with the label cidata. It lies in the VM's directory on a volume, so every node has it. It may
  * hold secrets: only its owner reads it, and no record has its content.
+ *
+ * ISO 9660 leaves the first 32 KiB of an image unused. A seed has its cloud_config_spec() there,
+ * which thus follows the VM into backups and replicas.
  */
 #ifndef CLUSTERCTL_VM_CLONE_SEED_H
 #define CLUSTERCTL_VM_CLONE_SEED_H
@@ -13,6 +16,7 @@
 /* boot_medium_is_seed() knows a seed by this name. */
 #define SEED_STEM "cloud-init"
 #define SEED_END "iso"
+enum { SEED_NOTE_SIZE = 32 * 1024 };
 
 struct seed {
 	struct cloud_config config;
@@ -31,5 +35,10 @@ bool seed_attach(struct seed *seed, const char *vm, const char *path, char **xml
 
 /* Makes the image in a directory of staging.h. */
 bool seed_write(const struct seed *seed, const char *directory, struct ctl_error *ret_error);
+
+/* Reads what a seed was made from, or -errno. All fields are empty if the seed has no such note. */
+int seed_read_spec(const char *path, json_t **ret);
+/* Whether this node can make a seed. */
+bool seed_has_tool(struct ctl_error *ret_error);
 
 #endif

@@ -166,22 +166,10 @@ static void put_shell_word(struct buf *line, const char *word)
 	buf_append_str(line, "'");
 }
 
-/* QEMU locks bytes of each image that it has open, also from another machine. */
-static bool is_open_in_qemu(const char *path)
-{
-	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	bool is = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-
-	if (fd >= 0)
-		close(fd);
-	return is;
-}
-
 /* Appends the commands that keep the chain on this volume. Returns an obstacle, or NULL. */
 static char *mend_chain(const struct found_image *image, json_t *commands)
 {
-	if (is_open_in_qemu(image->path))
+	if (present_disk_is_open(image->path))
 		return mem_printf("%s is in use, perhaps on another machine", image->path);
 	for (int depth = 0; depth < PRESENT_CHAIN_MAX; depth++, image = image->below) {
 		_cleanup_(buf_free) struct buf line = { 0 };

@@ -157,3 +157,15 @@ bool present_nvram_check(const json_t *volumes, const char *path, const char *fi
 				    "--firmware bios");
 	return false;
 }
+
+/* QEMU locks bytes of each image that it has open, also from another machine. */
+bool present_disk_is_open(const char *path)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool is = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+	if (fd >= 0)
+		close(fd);
+	return is;
+}

@@ -29,4 +29,7 @@ bool present_disk_read(const json_t *volumes, const char *path, struct new_disk 
 bool present_nvram_check(const json_t *volumes, const char *path, const char *firmware,
 			 struct ctl_error *ret_error);
 
+/* Whether a QEMU on any machine has the image open. */
+bool present_disk_is_open(const char *path);
+
 #endif

@@ -1,24 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * vm clone: an import (clusterctl/import/import.h) of a VM of the cluster itself.
- *
- * The source is not locked, so nothing is left to unlock if clusterctl dies. Instead the cluster is
- * told how the source was before its disks were read, and refuses the clone if it has started
- * since. It is asked three times: before the copy, before the files get their place, and when it
- * adds the clone.
- */
+#include "clusterctl/import/clone.h"
+
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
+#include "api/vm_spec.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/job.h"
-#include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/import/admission.h"
 #include "clusterctl/import/import.h"
+#include "clusterctl/import/source_snapshot.h"
 #include "clusterctl/vm/clone/random_uuid.h"
 #include "clusterctl/vm/clone/source_image.h"
 #include "clusterctl/vm/definition.h"
@@ -30,7 +26,6 @@
 #include "clusterctl/vm/staging.h"
 #include "domain/boot_medium.h"
 #include "domain/clone.h"
-#include "domain/volume_path.h"
 #include "process/clock.h"
 #include "wire/limits.h"
 
@@ -39,7 +34,9 @@
 struct clone {
 	struct import import;	/* first: finish_files() is given only this */
 	json_t *source;		/* its record */
-	bool linked;
+	bool linked, gets_seed;
+	struct source_snapshot snapshot;
+	json_t *sizes;
 	struct import_copy overlays[IMPORT_COPIES_MAX];
 	size_t overlays_n;
 	json_t *chains;		/* of a linked one: by target, the images below it */
@@ -50,8 +47,10 @@ struct clone {
 	struct argv inherited;	/* the texts of these */
 };
 
-static void clone_free(struct clone *clone)
+void clone_free(struct clone *clone)
 {
+	if (!clone)
+		return;
 	for (size_t i = 0; i < clone->overlays_n; i++) {
 		image_free(&clone->overlays[i].image);
 		free(clone->overlays[i].file);
@@ -62,7 +61,9 @@ static void clone_free(struct clone *clone)
 	json_decref(clone->more);
 	buf_free(&clone->stamp);
 	argv_free(&clone->inherited);
+	json_decref(clone->sizes);
 	import_end(&clone->import);
+	free(clone);
 }
 
 static const json_t *source_disks(const struct clone *clone)
@@ -80,16 +81,7 @@ static bool is_copied(const json_t *disk)
 /* NULL: it lies on none. */
 static const json_t *volume_holding(const struct clone *clone, const char *path)
 {
-	const json_t *volume;
-	size_t i;
-
-	json_array_foreach(clone->import.volumes, i, volume) {
-		const char *target = field_text(volume, "target");
-
-		if (*target && domain_path_on_volume(path, &target, 1, NULL))
-			return volume;
-	}
-	return NULL;
+	return volume_of_file(clone->import.volumes, path);
 }
 
 /* ---- where to ---- */
@@ -261,6 +253,7 @@ static bool clone_take_disk(struct clone *clone, struct foreign *foreign, const 
 	if (!clone_take_image(clone, field_text(disk, "source"), format, copy, chain, ret_error))
 		return false;
 	path = import_place(import, copy->file);
+	json_object_set_new(clone->sizes, path, json_integer((json_int_t)copy->image.size));
 	ctl_say("%s: %s, %s %s", target, path, clone->linked ? "based on" : "a copy of",
 		copy->image.path);
 	domain_import_suit_copy(foreign, target, copy->format, &said);
@@ -349,7 +342,7 @@ static void clone_settle_disks(const struct clone *clone, struct hardware *hardw
 		if (is_seed)
 			domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK,
 					   field_text(disk, "target"));
-		if (is_seed && !seed_is_asked(&clone->import.seed))
+		if (is_seed && !clone->gets_seed && !seed_is_asked(&clone->import.seed))
 			ctl_say("- the cloud-init seed is not copied: without --cloud-init, the "
 				"guest may keep the source's host name and keys. It may also have "
 				"no network, because its MAC addresses are new");
@@ -434,6 +427,26 @@ static bool clone_try(struct clone *clone, struct ctl_error *ret_error)
 	return definition_try_with(import->ctl, import->call, import->xml, clone->more, ret_error);
 }
 
+static bool clone_plan_snapshot(struct clone *clone, struct ctl_error *ret_error)
+{
+	const json_t *running = json_object_get(json_object_get(clone->source, "live"), "disks");
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(source_disks(clone), i, disk)
+		if (running && is_copied(disk) &&
+		    !vm_spec_device(running, "source", field_text(disk, "source")))
+			return CTL_REFUSE(ret_error, "wrong-state",
+					  "%s is not running with the disk %s of its definition, "
+					  "so a snapshot would lack it: restart or stop the VM "
+					  "first",
+					  field_text(clone->source, "name"),
+					  field_text(disk, "target"));
+	json_object_set_new(json_object_get(clone->more, "clone_of"), "from_snapshot", json_true());
+	return !clone->import.copies_n ||
+	       source_snapshot_plan(&clone->snapshot, clone->import.ctl, clone->source, ret_error);
+}
+
 /* All is looked at before anything is made. */
 static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 {
@@ -458,6 +471,10 @@ static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 		"generation", field_number(clone->source, "generation"), "digest",
 		field_text(json_object_get(clone->source, "essence"), "digest"), "chains",
 		clone->linked ? clone->chains : NULL);
+	if (!clone->linked && field_is(clone->source, "phase", "run") &&
+	    !field_true(clone->source, "unmanaged") && !field_true(clone->source, "parked") &&
+	    !clone_plan_snapshot(clone, ret_error))
+		return false;
 	return clone_try(clone, ret_error);
 }
 
@@ -470,10 +487,47 @@ static void restart_timeout(struct ctl *ctl)
 		ctl->end_ms = clock_ms() + ctl->timeout_ms;
 }
 
+/* The images that were looked at are now below the snapshot, which has its own UEFI variables. */
+static bool clone_take_snapshot(struct clone *clone, struct ctl_error *ret_error)
+{
+	json_auto_t *snapshot = NULL;
+
+	if (!source_snapshot_take(&clone->snapshot, ret_error) ||
+	    !(snapshot = source_snapshot_read(&clone->snapshot, ret_error)))
+		return false;
+	json_array_clear(clone->read);
+	for (size_t i = 0; i < clone->import.copies_n; i++) {
+		struct import_copy *copy = &clone->import.copies[i];
+		_cleanup_(image_free) struct image seen = copy->image;
+		const json_t *layer =
+			vm_spec_device(json_object_get(snapshot, "layers"), "below", seen.path);
+		const char *path = strcmp(copy->file, VARIABLES_FILE) == 0
+					   ? field_text(snapshot, "variables")
+					   : field_text(layer, "below");
+		json_auto_t *chain = json_array();
+
+		copy->image = (struct image){ 0 };
+		if (!*path)
+			return CTL_REFUSE(ret_error, "stale",
+					  "the snapshot of %s does not cover %s: clone the VM "
+					  "again, or stop it first",
+					  clone->snapshot.vm_name, seen.path);
+		if (!clone_take_image(clone, path, seen.format, copy, chain, ret_error))
+			return false;
+	}
+	if (!field_true(snapshot, "frozen"))
+		ctl_say("Warning: the file systems of %s were not frozen by a guest agent, so the "
+			"clone starts as after a power failure", clone->snapshot.vm_name);
+	buf_reset(&clone->stamp);
+	source_image_stamp(clone->read, &clone->stamp);
+	return true;
+}
+
 static bool finish_files(struct import *import, const char *directory, struct ctl_error *ret_error)
 {
 	struct clone *clone = (struct clone *)import;
 	_cleanup_(buf_free) struct buf stamp = { 0 }, why = { 0 };
+	json_auto_t *snapshot = NULL;
 
 	for (size_t i = 0; i < clone->overlays_n; i++) {
 		_cleanup_(freep) char *path =
@@ -487,6 +541,9 @@ static bool finish_files(struct import *import, const char *directory, struct ct
 	}
 	restart_timeout(import->ctl);
 	if (!clone_try(clone, ret_error))
+		return false;
+	if (clone->snapshot.may_exist &&
+	    !(snapshot = source_snapshot_read(&clone->snapshot, ret_error)))
 		return false;
 	source_image_stamp(clone->read, &stamp);
 	if (strcmp(buf_str(&stamp), buf_str(&clone->stamp)) == 0)
@@ -544,51 +601,92 @@ static void clone_say_lost_settings(const struct clone *clone)
 	settings_say_replicas(clone->source, import->name);
 }
 
-static int clone_make(struct clone *clone)
+static bool clone_has_files(const struct clone *clone)
 {
-	_cleanup_(freep) char *directory = clone_directory(clone);
+	return clone->import.has_place && !cli_has(clone->import.call, "plan");
+}
+
+bool clone_copy(struct clone *clone, struct ctl_error *ret_error)
+{
 	struct import *import = &clone->import;
-	bool has_files = import->has_place && !cli_has(import->call, "plan"), added;
-	struct ctl_error error = { 0 };
-	int exit;
+	bool is_done = true;
 
 	/* vm add of a linked clone's definition would not say what it is built on. */
 	if (!clone->linked)
 		import->kept = mem_printf("%s.xml", import->name);
 	import->finish = finish_files;
 	import->done = "cloned";
-	if (has_files)
-		job_begin(import->ctl, import->name);
-	if (has_files ? !import_copy_all(import, &error)
-		      : import->has_place && !import_check_space(import, &error))
-		return ctl_fail(import->ctl, &error);
-	job_no_return();
+	if (!clone_has_files(clone))
+		return !import->has_place || import_check_space(import, ret_error);
+	job_begin(import->ctl, import->name);
+	/* A cancel waits until the copy can end in order, with the removal of the snapshot. */
+	if (clone->snapshot.ctl) {
+		subprocess_hold_signals();
+		is_done = clone_take_snapshot(clone, ret_error);
+		subprocess_let_signals();
+		is_done =
+			is_done && (!subprocess_was_interrupted() ||
+				    CTL_REFUSE(ret_error, "failed", "the command was interrupted"));
+	}
+	is_done = is_done && import_copy_all(import, ret_error);
+	if (is_done)
+		job_no_return();
 	restart_timeout(import->ctl);
-	exit = definition_add_with(import->ctl, import->call, import->xml, clone->more, &added);
-	if (added)
-		clone_say_lost_settings(clone);
-	if (!has_files)
-		return exit;
-	if (added && import->kept)
-		remove_own_file(clone, import->kept);
+	source_snapshot_remove(&clone->snapshot);
+	restart_timeout(import->ctl);
+	return is_done;
+}
+
+void clone_settle(struct clone *clone, bool added, int exit)
+{
+	_cleanup_(freep) char *directory = clone_directory(clone);
+
+	if (!clone_has_files(clone))
+		return;
+	if (added && clone->import.kept)
+		remove_own_file(clone, clone->import.kept);
 	else if (!added && (exit == EXIT_FAILED || exit == EXIT_NO_SUCH))
 		clone_undo(clone);
 	else if (!added)
 		ctl_say("%s was kept, because the clone may have been added to the cluster. If "
 			"clusterctl vm list does not show the clone, repeat the command for "
 			"further instructions.", directory);
+}
+
+int clone_make(struct clone *clone)
+{
+	struct import *import = &clone->import;
+	struct ctl_error error = { 0 };
+	bool added;
+	int exit;
+
+	if (!clone_copy(clone, &error))
+		return ctl_fail(import->ctl, &error);
+	exit = definition_add_with(import->ctl, import->call, import->xml, clone->more, &added);
+	if (added)
+		clone_say_lost_settings(clone);
+	clone_settle(clone, added, exit);
 	return exit;
 }
 
-int cmd_vm_clone(struct ctl *ctl, const struct cli_call *call)
+struct clone_draft clone_draft(const struct clone *clone)
 {
-	_cleanup_(clone_free) struct clone clone = { .linked = cli_has(call, "linked"),
-						     .chains = json_object(),
-						     .read = json_array() };
-	struct ctl_error error = { 0 };
+	return (struct clone_draft){ clone->source, clone->import.xml, clone->more, clone->sizes };
+}
 
-	if (!definition_check_settings(call, &error) ||
-	    !import_begin(&clone.import, ctl, call, &error) || !clone_prepare(&clone, &error))
-		return ctl_fail(ctl, &error);
-	return clone_make(&clone);
+bool clone_open(struct ctl *ctl, const struct cli_call *call, bool gets_seed, struct clone **ret,
+		struct ctl_error *ret_error)
+{
+	_cleanup_(clone_freep) struct clone *clone = mem_new(struct clone);
+
+	clone->linked = cli_has(call, "linked");
+	clone->gets_seed = gets_seed;
+	clone->chains = json_object();
+	clone->sizes = json_object();
+	clone->read = json_array();
+	if (!definition_check_settings(call, ret_error) ||
+	    !import_begin(&clone->import, ctl, call, ret_error) || !clone_prepare(clone, ret_error))
+		return false;
+	*ret = steal_ptr(clone);
+	return true;
 }

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finds the VMs that use each file. A file is known by its inode, so that links and other spellings
+ * of its path count, too. A VM also uses the images that its own are built on.
+ */
+#ifndef CLUSTERCTL_CONTENT_USERS_H
+#define CLUSTERCTL_CONTENT_USERS_H
+
+#include "clusterctl/client/session.h"
+
+struct content_users {
+	const json_t *volumes;
+	const json_t *only;	/* the volume whose paths are looked at; NULL: all paths */
+	json_t *vms, *jobs;
+	json_t *names;		/* for each file, an array of the names of its users */
+};
+
+/* The caller sets volumes and only, and frees the rest in any case. */
+bool content_users_find(struct content_users *users, struct ctl *ctl, struct ctl_error *ret_error);
+void content_users_free(struct content_users *users);
+
+/* Returns a new array of names. A running job uses all files in the directory of its VM. */
+json_t *content_users_of(const struct content_users *users, const char *path);
+
+/* Returns the path of the image that a qcow2 image is built on, or NULL. The caller frees it. */
+char *content_base_of(const char *path);
+
+#endif

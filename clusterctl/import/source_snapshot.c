@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/import/source_snapshot.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "api/json_field.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/client/job.h"
+#include "clusterctl/client/wait_operation.h"
+#include "process/clock.h"
+
+/* A backup or a migration of the source delays the removal. */
+enum { BUSY_MS = 10 * 60 * 1000, AGAIN_MS = 1000 };
+
+static json_t *snapshot_request(const struct source_snapshot *snapshot, const char *verb, bool plan)
+{
+	return json_pack("{s:s,s:s,s:s,s:b}", "do", verb, "name", snapshot->vm, "snapshot",
+			 snapshot->name, "plan", plan);
+}
+
+bool source_snapshot_plan(struct source_snapshot *snapshot, struct ctl *ctl, const json_t *source,
+			  struct ctl_error *ret_error)
+{
+	*snapshot = (struct source_snapshot){ ctl, field_text(source, "uuid"),
+					      field_text(source, "name") };
+	snprintf(snapshot->name, sizeof(snapshot->name), "clone-%08x",
+		 (uint32_t)ctl_random_number());
+	ctl_say("- %s is running, so the clone is a copy of a temporary snapshot, without its "
+		"memory",
+		snapshot->vm_name);
+	return wait_change(ctl, snapshot_request(snapshot, "vm-snapshot-add", true), ret_error);
+}
+
+bool source_snapshot_take(struct source_snapshot *snapshot, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *advice =
+		mem_printf("remove its temporary snapshot with clusterctl vm snapshot remove %s %s",
+			   snapshot->vm_name, snapshot->name);
+
+	job_advise(advice);
+	job_step(0, "taking a snapshot of %s", snapshot->vm_name);
+	snapshot->may_exist = true;
+	return wait_change(snapshot->ctl, snapshot_request(snapshot, "vm-snapshot-add", false),
+			   ret_error);
+}
+
+json_t *source_snapshot_read(const struct source_snapshot *snapshot, struct ctl_error *ret_error)
+{
+	json_auto_t *vm = NULL;
+	json_t *record;
+	size_t i;
+
+	if (!ctl_ask_object(snapshot->ctl, json_pack("{s:s,s:s}", "do", "vm", "name", snapshot->vm),
+			    &vm, ret_error))
+		return NULL;
+	json_array_foreach(json_object_get(vm, "snapshots"), i, record)
+		if (field_is(record, "name", snapshot->name) &&
+		    field_is(record, "state", "ready") && !field_true(record, "partly_merged") &&
+		    field_true(vm, "current"))
+			return json_incref(record);
+	*ret_error = ctl_error_make(EXIT_FAILED, "stale",
+				    "the snapshot %s of %s was removed during cloning, or this "
+				    "node has lost quorum, so the copy may be damaged: clone the "
+				    "VM again",
+				    snapshot->name, snapshot->vm_name);
+	return NULL;
+}
+
+void source_snapshot_remove(struct source_snapshot *snapshot)
+{
+	uint64_t end_ms = clock_ms() + BUSY_MS;
+
+	while (snapshot->may_exist) {
+		_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+
+		job_step(0, "removing the snapshot of %s", snapshot->vm_name);
+		if (wait_change(snapshot->ctl,
+				snapshot_request(snapshot, "vm-snapshot-remove", false), &error) ||
+		    error.exit == EXIT_NO_SUCH) {
+			job_advise("");
+			break;
+		}
+		if (strcmp(error.code, "busy") != 0 || clock_ms() > end_ms) {
+			ctl_say("Warning: %s may still have a temporary snapshot (%s): remove it "
+				"with clusterctl vm snapshot remove %s %s",
+				snapshot->vm_name, error.text, snapshot->vm_name, snapshot->name);
+			break;
+		}
+		clock_sleep(AGAIN_MS);
+	}
+	snapshot->may_exist = false;
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The network cards of a spec. */
+#include <ctype.h>
+#include <string.h>
+
+#include "api/json_field.h"
+#include "api/vm_spec.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/spec/plan.h"
+#include "clusterctl/vm/identity.h"
+#include "domain/device/nic.h"
+#include "wire/limits.h"
+
+#define NIC WIRE__DOM_CHANGE__KIND__NIC
+
+static bool card_take_source(const struct spec_plan *plan, const json_t *entry,
+			     const json_t *present, struct nic_settings *settings,
+			     struct ctl_error *ret_error)
+{
+	const char *kind = *field_text(entry, "network") ? "network" : "bridge";
+	const char *source = field_text(entry, kind);
+	char why[DOMAIN_WHY_SIZE];
+
+	if (present && !spec_wanted(entry, present, "bridge") &&
+	    !spec_wanted(entry, present, "network"))
+		return true;
+	if (!*field_text(entry, "bridge") == !*field_text(entry, "network"))
+		return CTL_REFUSE(ret_error, "invalid",
+				  "a network card needs either a bridge or a network");
+	if (nic_settings_take(settings, kind, source, why, sizeof(why)) < 0)
+		return CTL_REFUSE(ret_error, "invalid", "%s", why);
+	if (strcmp(kind, "bridge") == 0)
+		return import_check_bridge(&plan->import, source, ret_error);
+	return import_has_network(&plan->import, kind, source) ||
+	       CTL_REFUSE(ret_error, "invalid", "no node has a libvirt network '%s'", source);
+}
+
+static bool card_take_settings(const struct spec_plan *plan, const json_t *entry,
+			       const json_t *present, struct nic_settings *settings,
+			       struct ctl_error *ret_error)
+{
+	static const struct {
+		const char *field, *key, *unit;
+	} numbers[] = { { "vlan", "vlan", "" }, { "rate_kbit", "rate", "kbit" },
+			{ "queues", "queues", "" }, { "mtu", "mtu", "" } };
+	char why[DOMAIN_WHY_SIZE];
+
+	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++) {
+		const json_t *value = spec_wanted(entry, present, numbers[i].field);
+		json_int_t number = json_integer_value(value);
+		_cleanup_(freep) char *text = mem_printf("%lld%s", number, numbers[i].unit);
+
+		if (value && nic_settings_take(settings, numbers[i].key, number ? text : "none",
+					       why, sizeof(why)) < 0)
+			return CTL_REFUSE(ret_error, "invalid", "%s", why);
+	}
+	if (spec_wanted(entry, present, "link"))
+		settings->link = field_true(entry, "link") ? NIC_LINK_UP : NIC_LINK_DOWN;
+	return card_take_source(plan, entry, present, settings, ret_error);
+}
+
+static bool card_choose_mac(struct spec_plan *plan, const char *given, char ret[DOMAIN_MAC_SIZE],
+			    struct ctl_error *ret_error)
+{
+	if (*given && !nic_is_mac(given))
+		return CTL_REFUSE(ret_error, "invalid", "a MAC address must look like "
+				  "52:54:00:12:34:56, not '%.40s'", given);
+	if (*given) {
+		for (size_t i = 0; i < DOMAIN_MAC_SIZE; i++)
+			ret[i] = (char)tolower((unsigned char)given[i]);
+		return true;
+	}
+	if (!import_ask_vms(&plan->import, ret_error))
+		return false;
+	do
+		domain_mac(plan->import.name, ctl_random_number(), ret);
+	while (identity_of_mac(plan->import.vms, ret) ||
+	       domain_edit_find(plan->hardware, NIC, ret, NULL));
+	return true;
+}
+
+/* By default a new card is like the first one, for which the guest has a driver. */
+static bool card_add(struct spec_plan *plan, const json_t *entry, struct nic_settings *settings,
+		     char ret_mac[DOMAIN_MAC_SIZE], struct ctl_error *ret_error)
+{
+	const json_t *first = json_array_get(json_object_get(plan->before, "nics"), 0);
+	const char *model = field_text(*field_text(entry, "model") ? entry : first, "model");
+	const json_t *os = json_object_get(plan->given, "os") ? plan->given : plan->before;
+
+	if (!*model)
+		model = plan->lacks_virtio ? "e1000e" : "virtio";
+	if (!text_valid_name(model, WIRE_NAME_MAX))
+		return CTL_REFUSE(ret_error, "invalid",
+				  "the model of a network card must be a name like virtio, not "
+				  "'%.40s'",
+				  model);
+	if (!card_choose_mac(plan, field_text(entry, "mac"), ret_mac, ret_error))
+		return false;
+	nic_settings_default(settings, plan->hardware, model, field_is(os, "os", "windows"));
+	domain_edit_add_nic(plan->hardware,
+			    &(struct edit_nic){ settings->kind, settings->source, model, ret_mac });
+	return true;
+}
+
+static bool card_edit(struct spec_plan *plan, const json_t *entry, const json_t *present,
+		      struct ctl_error *ret_error)
+{
+	char why[DOMAIN_WHY_SIZE], mac[DOMAIN_MAC_SIZE] = "";
+	struct nic_settings settings = { 0 };
+
+	text_copy(mac, sizeof(mac), field_text(present, "mac"));
+	if (present && spec_wanted(entry, present, "model"))
+		return CTL_REFUSE(ret_error, "invalid", "the model of the network card %s cannot "
+				  "change: replace the card by one with another mac", mac);
+	if (!card_take_settings(plan, entry, present, &settings, ret_error) ||
+	    (!present && !card_add(plan, entry, &settings, mac, ret_error)))
+		return false;
+	return domain_nic_change(plan->hardware, mac, &settings, why, sizeof(why)) == 0 ||
+	       CTL_REFUSE(ret_error, "invalid", "%s", why);
+}
+
+bool spec_cards_edit(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	json_auto_t *matches = spec_match(plan, "nics", "mac", ret_error);
+	const json_t *entries = json_object_get(plan->given, "nics"), *present;
+	size_t i;
+
+	if (!matches || !entries)
+		return matches;
+	json_array_foreach(matches, i, present)
+		if (!card_edit(plan, json_array_get(entries, i),
+			       json_is_null(present) ? NULL : present, ret_error))
+			return false;
+	json_array_foreach(json_object_get(plan->before, "nics"), i, present)
+		if (!vm_spec_device(matches, "mac", field_text(present, "mac")))
+			domain_edit_remove(plan->hardware, NIC, field_text(present, "mac"));
+	return true;
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The disks of a spec: which are new, which grow, and which are detached. */
+#include <string.h>
+
+#include "api/json_field.h"
+#include "api/vm_spec.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/spec/plan.h"
+#include "clusterctl/vm/found/present_disk.h"
+#include "clusterctl/vm/lvm_disk.h"
+#include "domain/device/disk_limits.h"
+
+#define DISK WIRE__DOM_CHANGE__KIND__DISK
+#define MIB (INT64_C(1) << 20)
+
+/* A volume without files has whole extents. */
+static json_int_t disk_rounded_mib(const json_t *volume, json_int_t mib)
+{
+	json_int_t unit = volume_disk_is_for(volume) ? LVM_EXTENT_BYTES / MIB : 1;
+
+	return (mib + unit - 1) / unit * unit;
+}
+
+static bool disk_edit_limits(struct spec_plan *plan, const char *target, const json_t *entry,
+			     const json_t *present, struct ctl_error *ret_error)
+{
+	static const struct {
+		const char *field, *key, *unit;
+	} kinds[] = { { "rate_kib_s", "rate", "K" }, { "iops", "iops", "" } };
+	struct disk_limits limits = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+		const json_t *value = spec_wanted(entry, present, kinds[i].field);
+		json_int_t limit = json_integer_value(value);
+		_cleanup_(freep) char *text = mem_printf("%lld%s", limit, kinds[i].unit);
+
+		if (value && disk_limits_take(&limits, kinds[i].key, limit ? text : "none", why,
+					      sizeof(why)) < 0)
+			return CTL_REFUSE(ret_error, "invalid", "disk %s: %s", target, why);
+	}
+	if (!limits.has_rate && !limits.has_iops)
+		return true;
+	if (domain_disk_limits_are_shared(plan->hardware, target))
+		return CTL_REFUSE(ret_error, "invalid",
+				  "disk %s shares its limits with other disks: change them in the "
+				  "VM's definition",
+				  target);
+	domain_disk_limits_change(plan->hardware, target, &limits);
+	return true;
+}
+
+/* ---------------------------------------------------------------- new disks */
+
+static bool disk_read_image(struct spec_plan *plan, const char *word, struct image *ret,
+			    struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *path = spec_find_image(plan, word, ret_error);
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (!path)
+		return false;
+	return image_read(path, present_disk_format(path), ret, &why) == 0 ||
+	       CTL_REFUSE(ret_error, "invalid", "the image %s cannot be used: %s", word,
+			  buf_str(&why));
+}
+
+static bool disk_choose(struct spec_plan *plan, const json_t *entry, size_t position,
+			struct ctl_error *ret_error)
+{
+	const char *volume = field_text(entry, "volume"), *format = field_text(entry, "format");
+	struct image *image = &plan->images[plan->disks.n];
+	_cleanup_(freep) char *word = NULL;
+	json_int_t least, mib;
+
+	if (*field_text(entry, "image") &&
+	    !disk_read_image(plan, field_text(entry, "image"), image, ret_error))
+		return false;
+	least = ((json_int_t)image->size + MIB - 1) / MIB;
+	mib = field_number(entry, "size_mib") ?: least;
+	if (!text_valid_name(volume, SIZE_MAX) || !mib)
+		return CTL_REFUSE(ret_error, "invalid",
+				  "spec.disks[%zu] is a new disk, so it needs the name of a "
+				  "volume, and size_mib or an image",
+				  position);
+	if (mib < least)
+		return CTL_REFUSE(ret_error, "invalid",
+				  "spec.disks[%zu] must have at least the %lld MiB of its image",
+				  position, least);
+	if (*format && strcmp(format, "raw") != 0 && strcmp(format, "qcow2") != 0)
+		return CTL_REFUSE(ret_error, "invalid", "spec.disks[%zu].format must be raw or "
+				  "qcow2, not '%.40s'", position, format);
+	mib = disk_rounded_mib(vm_spec_device(plan->import.volumes, "name", volume), mib);
+	word = mem_printf("%s:%lldM%s%s", volume, mib, *format ? ",format=" : "", format);
+	plan->new_entries[plan->disks.n] = entry;
+	return new_disks_read(&plan->disks, plan->import.volumes, word, ret_error);
+}
+
+bool spec_disks_choose(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	json_auto_t *matches = spec_match(plan, "disks", "target", ret_error);
+	const json_t *entry;
+	size_t i;
+
+	if (!matches)
+		return false;
+	json_array_foreach(json_object_get(plan->given, "disks"), i, entry)
+		if (json_is_null(json_array_get(matches, i)) &&
+		    !disk_choose(plan, entry, i, ret_error))
+			return false;
+	return new_disks_choose_directories(&plan->disks, plan->import.ctl, ret_error) &&
+	       new_disks_fit(&plan->disks, ret_error);
+}
+
+/* The running guest may have a disk that the definition has lost. */
+static bool target_is_taken(const struct spec_plan *plan, const char *target)
+{
+	return domain_edit_find(plan->hardware, DISK, target, NULL) ||
+	       spec_essence_disk(plan->old_essence, target) ||
+	       spec_essence_disk(json_object_get(plan->record, "live"), target);
+}
+
+/* A new disk comes after the last one, so that all keep their positions in the list. */
+static bool disk_choose_target(const struct spec_plan *plan, const char *given,
+			       char ret[HARDWARE_TARGET_SIZE], struct ctl_error *ret_error)
+{
+	const json_t *present = json_object_get(plan->before, "disks");
+	const json_t *entries = json_object_get(plan->given, "disks");
+	const char *last = field_text(json_array_get(present, json_array_size(present) - 1), "targe"
+											     "t");
+
+	if (*given && !domain_edit_is_target(given))
+		return CTL_REFUSE(ret_error, "invalid",
+				  "the target of a disk must look like vdb, not '%.40s'", given);
+	if (!domain_edit_is_target(last))
+		last = plan->lacks_virtio ? "sda" : "vda";
+	text_copy(ret, HARDWARE_TARGET_SIZE, *given ? given : last);
+	while (!*given && (target_is_taken(plan, ret) || vm_spec_device(entries, "target", ret)) &&
+	       domain_edit_next_target(ret))
+		continue;
+	return !target_is_taken(plan, ret) ||
+	       CTL_REFUSE(ret_error, "invalid", "the target %s belongs to a CD drive, a cloud-init "
+			  "seed, or a disk that %s has until its next start: choose another one",
+			  ret, plan->import.name);
+}
+
+static bool disk_add(struct spec_plan *plan, size_t i, struct ctl_error *ret_error)
+{
+	const struct new_disk *disk = &plan->disks.disks[i];
+	const json_t *entry = plan->new_entries[i];
+	char target[HARDWARE_TARGET_SIZE];
+
+	if (!disk_choose_target(plan, field_text(entry, "target"), target, ret_error))
+		return false;
+	new_disks_place(&plan->disks, i, target);
+	json_object_set_new(plan->source.files, disk->path, json_integer((json_int_t)disk->bytes));
+	domain_edit_add_disk(plan->hardware, &(struct edit_disk){
+		.path = disk->path,
+		.format = disk->format,
+		.target = target,
+		.bus = *target == 's' && !plan->record && !plan->clone ? "sata" : NULL,
+		.is_device = disk->is_device,
+		.readonly = field_true(entry, "readonly"),
+		.room = disk->discards ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL,
+	});
+	return disk_edit_limits(plan, target, entry, NULL, ret_error);
+}
+
+/* ---------------------------------------------------------------- present disks */
+
+static const char *disk_path(const struct spec_plan *plan, const json_t *present)
+{
+	return field_text(spec_essence_disk(plan->old_essence, field_text(present, "target")),
+			  "source");
+}
+
+static bool disk_edit_size(struct spec_plan *plan, const json_t *entry, const json_t *present,
+			   struct ctl_error *ret_error)
+{
+	const json_t *volume =
+		vm_spec_device(plan->import.volumes, "name", field_text(present, "volume"));
+	json_int_t wanted = disk_rounded_mib(volume, field_number(entry, "size_mib"));
+	json_int_t now = field_number(present, "size_mib");
+	const char *target = field_text(present, "target"), *path = disk_path(plan, present);
+
+	if (!wanted || wanted == now)
+		return true;
+	if (!now)
+		return CTL_REFUSE(ret_error, "not-ready", "the size of disk %s cannot be read on "
+				  "this node (%s: %s): use another node, or leave out size_mib",
+				  target, path, field_text(plan->source.files, path));
+	if (wanted < now)
+		return CTL_REFUSE(ret_error, "invalid",
+				  "disk %s has %lld MiB, and cannot shrink to %lld MiB", target,
+				  now, wanted);
+	json_object_set_new(plan->growths, target, json_integer(wanted));
+	return true;
+}
+
+static bool disk_edit(struct spec_plan *plan, const json_t *entry, const json_t *present,
+		      struct ctl_error *ret_error)
+{
+	const char *target = field_text(present, "target"), *volume = field_text(present, "volume");
+
+	if (spec_wanted(entry, present, "volume") || spec_wanted(entry, present, "format"))
+		return CTL_REFUSE(ret_error, "invalid", "disk %s is a %s image on %s, and a spec "
+				  "cannot change that: use clusterctl vm disk move", target,
+				  field_text(present, "format"), *volume ? volume : "no volume");
+	if (spec_wanted(entry, present, "readonly"))
+		return CTL_REFUSE(ret_error, "invalid", "a spec cannot change whether disk %s is "
+				  "read-only: change that in the VM's definition", target);
+	return disk_edit_size(plan, entry, present, ret_error) &&
+	       disk_edit_limits(plan, target, entry, present, ret_error);
+}
+
+bool spec_disks_edit(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	json_auto_t *matches = spec_match(plan, "disks", "target", ret_error);
+	const json_t *entries = json_object_get(plan->given, "disks"), *present;
+	size_t i;
+
+	if (!matches || !entries)
+		return matches;
+	json_array_foreach(matches, i, present)
+		if (!json_is_null(present) &&
+		    !disk_edit(plan, json_array_get(entries, i), present, ret_error))
+			return false;
+	for (i = 0; i < plan->disks.n; i++)
+		if (!disk_add(plan, i, ret_error))
+			return false;
+	json_array_foreach(json_object_get(plan->before, "disks"), i, present) {
+		if (vm_spec_device(matches, "target", field_text(present, "target")))
+			continue;
+		json_array_append_new(plan->detached, json_string(disk_path(plan, present)));
+		domain_edit_remove(plan->hardware, DISK, field_text(present, "target"));
+	}
+	return true;
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Which changes of a spec a running guest can take, and which wait for its next start. */
+#include <string.h>
+
+#include "api/json_field.h"
+#include "api/vm_spec.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/spec/plan.h"
+#include "domain/device/platform.h"
+
+struct live {
+	struct spec_plan *plan;
+	const json_t *running;		/* the hardware of the guest */
+	bool loses_vcpus;
+};
+
+/* Adds a key to the step for a device, which it begins if need be. Returns true. */
+static bool live_step(struct live *live, const char *kind, const char *device, const char *key)
+{
+	json_t *steps = live->plan->steps;
+	json_t *step = json_array_get(steps, json_array_size(steps) - 1);
+
+	if (!field_is(step, "kind", kind) || !field_is(step, "device", device)) {
+		step = json_pack("{s:s,s:s,s:[]}", "kind", kind, "device", device, "keys");
+		json_array_append_new(steps, step);
+	}
+	if (key)
+		json_array_append_new(json_object_get(step, "keys"), json_string(key));
+	return true;
+}
+
+/* An amount can change within the maximum that the guest was started with. */
+static bool live_size(struct live *live, const char *key, const char *field, const char *now_field)
+{
+	json_int_t max = field_number(live->running, field);
+	json_int_t now = field_number(live->running, now_field) ?: max;
+	json_int_t wanted = field_number(live->plan->after, field);
+
+	if (field_number(live->plan->essence, field) != max)
+		return false;
+	if (strcmp(key, "vcpus") == 0 && wanted < now) {
+		live->loses_vcpus = true;
+		return false;
+	}
+	return wanted == now || live_step(live, "size", "", key);
+}
+
+static bool bus_has_hotplug(const char *xml, const char *target)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	return domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0 &&
+	       text_list_has("virtio,scsi", domain_platform_bus(hardware, target));
+}
+
+/* After an edit that waits, the guest may have another disk under that target, or none. */
+static bool live_disk(struct live *live, const char *target, const char *key)
+{
+	const struct spec_plan *plan = live->plan;
+	const json_t *old = spec_essence_disk(plan->old_essence, target);
+	const json_t *running = spec_essence_disk(live->running, target);
+	const char *xml = old ? field_text(plan->record, "xml") : plan->import.xml;
+
+	if (key && strcmp(key, "size_mib") == 0)
+		return true;
+	if (old && !field_is(running, "source", field_text(old, "source")))
+		return !running && !key;
+	if (key)
+		return live_step(live, "disk-set", target, strcmp(key, "iops") ? "rate" : key);
+	return bus_has_hotplug(xml, target) && live_step(live, "disk", target, NULL);
+}
+
+static bool live_card(struct live *live, const char *mac, const char *key)
+{
+	bool runs = vm_spec_device(json_object_get(live->running, "nics"), "mac", mac);
+	bool stays = vm_spec_device(json_object_get(live->plan->after, "nics"), "mac", mac);
+
+	if (!key)
+		return runs == stays ? !runs : live_step(live, "nic", mac, NULL);
+	return runs && !text_list_has("queues,mtu", key) &&
+	       live_step(live, "nic-set", mac, strcmp(key, "rate_kbit") ? key : "rate");
+}
+
+static bool live_cd(struct live *live)
+{
+	const char *target = field_text(spec_essence_drive(live->plan->essence), "target");
+
+	return field_true(spec_essence_disk(live->running, target), "cdrom") &&
+	       live_step(live, "disk", target, NULL);
+}
+
+/* Whether the running guest gets the change of that field; adds the step for it. */
+static bool live_takes(struct live *live, const char *path)
+{
+	_cleanup_(freep) char *copy = mem_strdup(path);
+	char *key = copy;
+	const char *field = strsep(&key, "."), *device = strsep(&key, ".");
+
+	if (text_list_has("memory_mib,memory_max_mib", field))
+		return live_size(live, "memory", "memory_mib", "memory_now_mib");
+	if (text_list_has("vcpus,vcpus_max", field))
+		return live_size(live, "vcpus", "vcpus", "vcpus_now");
+	if (strcmp(field, "disks") == 0)
+		return live_disk(live, device, key);
+	if (strcmp(field, "nics") == 0)
+		return live_card(live, device, key);
+	if (strcmp(field, "cd") == 0)
+		return live_cd(live);
+	return !text_list_has("cpu,tpm,boot,cloud_init", field);
+}
+
+bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *record = plan->record, *running = json_object_get(record, "live");
+	struct live live = { plan, json_is_object(running) ? running : plan->old_essence };
+	bool runs_on = record && !text_list_has("off,failed", field_text(record, "phase")) &&
+		       !field_is(plan->after, "power", "stopped");
+	bool waits = runs_on && field_true(record, "pending_restart");
+	json_t *change;
+	size_t i;
+
+	json_array_foreach(plan->changes, i, change) {
+		bool is_now = !runs_on || live_takes(&live, field_text(change, "field"));
+
+		json_object_set_new(change, "when", json_string(is_now ? "now" : "next-start"));
+		waits |= !is_now;
+	}
+	plan->restarts = waits && cli_has(plan->import.call, "restart") &&
+			 field_is(plan->after, "power", "running");
+	/* No record would show that this change waits, and the next change would drop it. */
+	if (live.loses_vcpus && !plan->restarts)
+		return CTL_REFUSE(ret_error, "wrong-state", "a running guest does not give back "
+				  "vCPUs: allow a restart, or change vcpus_max as well");
+	if (!plan->restarts)
+		return true;
+	json_array_clear(plan->steps);
+	json_array_foreach(plan->changes, i, change)
+		json_object_set_new(change, "when", json_string("now"));
+	return true;
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The machine of a spec: its size, firmware, TPM, CD and boot order. */
+#include <string.h>
+
+#include "api/json_field.h"
+#include "api/vm_spec.h"
+#include "base/mem.h"
+#include "clusterctl/client/arguments.h"
+#include "clusterctl/import/windows.h"
+#include "clusterctl/spec/plan.h"
+#include "clusterctl/vm/cd_image.h"
+#include "domain/device/boot_order.h"
+#include "domain/device/medium.h"
+#include "domain/device/platform.h"
+#include "domain/template.h"
+
+enum { DEFAULT_MEMORY_MIB = 4096, DEFAULT_VCPUS = 2 };
+
+/* ---------------------------------------------------------------- a new machine */
+
+/* Returns the file for the variables of UEFI, or NULL for BIOS. */
+static bool machine_choose_firmware(const struct spec_plan *plan, char **ret,
+				    struct ctl_error *ret_error)
+{
+	bool has_uefi = import_has_uefi(&plan->import);
+
+	if (field_is(plan->given, "firmware", "bios"))
+		return true;
+	if (has_uefi)
+		*ret = new_disks_free_place(&plan->disks, plan->import.volumes, "nvram", "raw");
+	if (*ret || !(json_object_get(plan->given, "firmware") ||
+		      field_is(plan->given, "os", "windows")))
+		return true;
+	return CTL_REFUSE(ret_error, "invalid", "%s, or set firmware to bios",
+			  has_uefi ? "UEFI keeps its variables in a file: add a volume that can "
+				     "hold files"
+				   : "not every node has UEFI firmware: install the package ovmf "
+				     "and restart libvirtd");
+}
+
+char *spec_machine_make(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *given = plan->given;
+	_cleanup_(freep) char *nvram = NULL, *drivers = NULL;
+	struct vm_template machine = {
+		.name = plan->import.name,
+		.kvm = import_has_kvm(&plan->import),
+		.memory_mib = (uint64_t)field_number(given, "memory_mib") ?: DEFAULT_MEMORY_MIB,
+		.vcpus = (uint32_t)field_number(given, "vcpus") ?: DEFAULT_VCPUS,
+		.virtio = true,
+	};
+	struct buf xml = { 0 };
+
+	if (!machine_choose_firmware(plan, &nvram, ret_error))
+		return NULL;
+	machine.nvram = nvram;
+	if (field_is(given, "os", "windows") &&
+	    !windows_suit(&plan->import, &machine, &drivers, ret_error))
+		return NULL;
+	arguments_warn_vcpus(plan->import.nodes, machine.vcpus);
+	plan->lacks_virtio = !machine.virtio;
+	template_write(&machine, &xml);
+	return buf_steal_str(&xml);
+}
+
+/* ---------------------------------------------------------------- memory and vCPUs */
+
+struct machine_amount {
+	uint32_t now, max;		/* 0: it stays as it is */
+};
+
+/* A maximum that is not given rises with the amount. */
+static bool machine_take_amount(const struct spec_plan *plan, const char *key, const char *max_key,
+				struct machine_amount *ret, struct ctl_error *ret_error)
+{
+	const json_t *given = plan->given, *before = plan->before;
+	json_int_t now = field_number(given, key) ?: field_number(before, key);
+	json_int_t max = field_number(json_object_get(given, max_key) ? given : before, max_key);
+
+	if (field_number(given, max_key) && max < now)
+		return CTL_REFUSE(ret_error, "invalid", "%s (%lld) must not exceed %s (%lld)", key,
+				  now, max_key, max);
+	if (spec_wanted(given, before, key) || spec_wanted(given, before, max_key))
+		*ret = (struct machine_amount){ (uint32_t)now, (uint32_t)(max > now ? max : now) };
+	return true;
+}
+
+bool spec_machine_edit_size(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	struct machine_amount memory = { 0 }, vcpus = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+	int r = 0;
+
+	if (!machine_take_amount(plan, "memory_mib", "memory_max_mib", &memory, ret_error) ||
+	    !machine_take_amount(plan, "vcpus", "vcpus_max", &vcpus, ret_error))
+		return false;
+	if (memory.now)
+		r = domain_edit_set_memory(plan->hardware, memory.max, memory.now, why,
+					   sizeof(why));
+	if (r == 0 && vcpus.now)
+		r = domain_edit_set_vcpus(plan->hardware, vcpus.max, vcpus.now, why, sizeof(why));
+	if (r == 0 && spec_wanted(plan->given, plan->before, "vcpus"))
+		arguments_warn_vcpus(plan->import.nodes, vcpus.now);
+	return r == 0 || CTL_REFUSE(ret_error, "invalid", "%s", why);
+}
+
+/* ---------------------------------------------------------------- the rest */
+
+static bool machine_find_cd(const struct spec_plan *plan, char **ret, struct ctl_error *ret_error)
+{
+	const char *word = field_text(plan->given, "cd");
+
+	*ret = *word ? spec_find_image(plan, word, ret_error) : mem_strdup("");
+	if (!*ret || !**ret)
+		return *ret;
+	return cd_image_is_fit(plan->import.ctl, *ret, ret_error);
+}
+
+/* A new machine always has a drive, because a running guest cannot be given one. */
+static bool machine_edit_cd(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const char *target = field_text(spec_essence_drive(plan->old_essence), "target");
+	bool is_empty_machine = !plan->record && !plan->clone;
+	_cleanup_(freep) char *path = NULL;
+	char added[HARDWARE_TARGET_SIZE];
+
+	if (!is_empty_machine && !spec_wanted(plan->given, plan->before, "cd"))
+		return true;
+	if (!machine_find_cd(plan, &path, ret_error))
+		return false;
+	if (!*target && !*path && !is_empty_machine)
+		return true;
+	if (!*target && !domain_medium_add_drive(plan->hardware, added))
+		return !*path ||
+		       CTL_REFUSE(ret_error, "invalid", "%s has no free slot for a CD drive",
+				  plan->import.name);
+	domain_medium_set(plan->hardware, *target ? target : added, path);
+	domain_medium_forget(plan->hardware, *target ? target : added);
+	return true;
+}
+
+static bool machine_edit_boot(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *wanted = spec_wanted(plan->given, plan->before, "boot");
+	_cleanup_(freep) char *order = arguments_join(wanted);
+	char why[DOMAIN_WHY_SIZE];
+
+	if (wanted && domain_boots_kernel(plan->hardware))
+		ctl_say("Warning: the definition of %s names a kernel, so the boot order has no "
+			"effect", plan->import.name);
+	return !wanted || domain_boot_order_set_kinds(plan->hardware, order) ||
+	       domain_boot_order_set(plan->hardware, order, why, sizeof(why)) == 0 ||
+	       CTL_REFUSE(ret_error, "invalid", "%s", why);
+}
+
+bool spec_machine_edit(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *tpm = spec_wanted(plan->given, plan->before, "tpm");
+
+	if (spec_wanted(plan->given, plan->before, "firmware"))
+		return CTL_REFUSE(ret_error, "invalid",
+				  "the firmware of %s must stay %s, because its guest would not "
+				  "boot with the other one",
+				  plan->import.name, field_text(plan->before, "firmware"));
+	if (json_is_true(tpm) && !subprocess_is_there("swtpm"))
+		return CTL_REFUSE(ret_error, "not-ready",
+				  "the TPM emulator is not installed on this node: run apt install "
+				  "swtpm swtpm-tools on every node");
+	if (json_is_false(tpm) && plan->record)
+		ctl_say("Warning: without its TPM, %s cannot unlock disks whose keys are in it, as "
+			"BitLocker's are", plan->import.name);
+	if (tpm)
+		domain_platform_set_tpm(plan->hardware, json_is_true(tpm));
+	return machine_edit_cd(plan, ret_error) && machine_edit_boot(plan, ret_error);
+}

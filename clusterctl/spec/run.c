@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Carries a plan out: all checks, the new files, one change in the cluster, and what follows it. */
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "api/json_field.h"
+#include "api/vm_spec.h"
+#include "base/mem.h"
+#include "clusterctl/client/job.h"
+#include "clusterctl/client/volume.h"
+#include "clusterctl/client/wait_operation.h"
+#include "clusterctl/content/removal.h"
+#include "clusterctl/relay/remote.h"
+#include "clusterctl/report/change.h"
+#include "clusterctl/spec/plan.h"
+#include "clusterctl/spec/settings.h"
+#include "clusterctl/vm/vm_directory.h"
+#include "process/clock.h"
+
+struct spec_run {
+	struct spec_plan *plan;
+	struct ctl *ctl;
+	const char *name, *power;
+	bool is_plan;
+	bool defers_power;		/* the power state changes last, by a request of its own */
+	json_t *verdict;		/* of the last request */
+};
+
+/* ---------------------------------------------------------------- requests */
+
+static json_t *request_add(const struct spec_run *run, bool is_plan)
+{
+	const struct spec_plan *plan = run->plan;
+	json_auto_t *defaults = spec_settings_read(NULL, NULL, NULL);
+	json_auto_t *base = json_copy(plan->before);
+	json_t *request;
+
+	/* The cluster gives a clone all settings that it inherits, except those of its backups. */
+	json_object_set(base, "backup", json_object_get(defaults, "backup"));
+	request =
+		json_pack("{s:s,s:s,s:s,s:b,s:b,s:o,s:b}", "do", "vm-add", "xml", plan->import.xml,
+			  "wanted", run->defers_power && !is_plan ? "stopped" : run->power, "ha",
+			  field_true(plan->after, "ha"), "template",
+			  field_true(plan->after, "template"), "set",
+			  spec_settings_changes(base, plan->after), "plan", is_plan);
+	if (plan->clone)
+		json_object_update(request, clone_draft(plan->clone).keys);
+	return request;
+}
+
+static json_t *request_change(const struct spec_run *run, bool is_plan)
+{
+	const struct spec_plan *plan = run->plan;
+	const char *wanted = field_is(plan->before, "power", run->power) ? NULL : run->power;
+
+	if (run->defers_power && !is_plan)
+		wanted = NULL;
+	return json_pack("{s:s,s:s,s:s*,s:s*,s:O,s:o,s:s*,s:b}", "do", "vm-apply", "name",
+			 run->name, "revision",
+			 json_string_value(json_object_get(plan->record, "revision")), "xml",
+			 plan->changes_definition ? plan->import.xml : NULL, "live", plan->steps,
+			 "set", spec_settings_changes(plan->before, plan->after), "wanted", wanted,
+			 "plan", is_plan);
+}
+
+static bool run_ask(struct spec_run *run, json_t *request, struct ctl_error *ret_error)
+{
+	json_decref(steal_ptr(run->verdict));
+	return ctl_change(run->ctl, request, &run->verdict, ret_error);
+}
+
+static bool run_send(struct spec_run *run, bool is_plan, struct ctl_error *ret_error)
+{
+	if (!run_ask(run, (run->plan->record ? request_change : request_add)(run, is_plan),
+		     ret_error))
+		return false;
+	if (is_plan == run->is_plan)
+		change_warn(run->verdict);
+	return true;
+}
+
+/* Waits for the operation before, and asks for that power state. */
+static bool run_power(struct spec_run *run, const char *wanted, struct ctl_error *ret_error)
+{
+	return wait_success(run->ctl, run->verdict, ret_error) &&
+	       run_ask(run,
+		       json_pack("{s:s,s:{s:{s:s,s:s}}}", "do", "command", "command", "vm_want",
+				 "name", run->name, "wanted", wanted),
+		       ret_error);
+}
+
+/* A disk grows in one of three ways, each with its own checks, so vm disk grow does it. */
+static bool run_grow(const struct spec_run *run, bool is_plan, struct ctl_error *ret_error)
+{
+	const char *target;
+	json_t *mib;
+
+	setenv("CLUSTERD_SOCKET", run->ctl->socket, 1);
+	json_object_foreach(run->plan->growths, target, mib) {
+		json_auto_t *order = json_pack("{s:[s,s,s,s,s,o,s*]}", "args", "vm", "disk", "grow",
+					       run->name, target,
+					       json_sprintf("%lldM", json_integer_value(mib)),
+					       is_plan ? "--plan" : NULL);
+		json_auto_t *line = remote_run(order, true);
+
+		if (!remote_has_succeeded(line, is_plan == run->is_plan, ret_error))
+			return false;
+	}
+	return true;
+}
+
+/* ---------------------------------------------------------------- files */
+
+static bool run_fill_disks(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	bool is_filled = true;
+
+	for (size_t i = 0; is_filled && i < plan->disks.n; i++) {
+		const struct new_disk *disk = &plan->disks.disks[i];
+		const struct import_copy copy = { plan->images[i], disk->format, .file = disk->file,
+						  .is_device = true };
+		_cleanup_(freep) char *directory =
+			mem_strndup(disk->path, strlen(disk->path) - strlen(disk->file) - 1);
+
+		if (!copy.image.path)
+			continue;
+		job_begin(plan->import.ctl, plan->import.name);
+		subprocess_hold_signals();
+		is_filled = import_convert_image(&plan->import, &copy, directory, ret_error);
+		subprocess_let_signals();
+	}
+	return is_filled;
+}
+
+/* Makes the new files and commits the change. A refusal leaves none of them behind. */
+static bool run_commit(struct spec_run *run, struct ctl_error *ret_error)
+{
+	struct spec_plan *plan = run->plan;
+	const char *seed = plan->import.seed.path;
+	bool has_disks, has_files, is_done, is_unknown;
+
+	if (plan->clone && !clone_copy(plan->clone, ret_error))
+		return false;
+	has_disks = new_disks_make(&plan->disks, run->ctl, ret_error);
+	has_files = has_disks && run_fill_disks(plan, ret_error) &&
+		    (!seed || import_copy_all(&plan->import, ret_error));
+	if (has_files)
+		job_no_return();
+	if (run->ctl->timeout_ms)
+		run->ctl->end_ms = clock_ms() + run->ctl->timeout_ms;
+	is_done = has_files && run_send(run, false, ret_error);
+	is_unknown = has_files && !is_done &&
+		     (!ret_error->json || ret_error->exit == EXIT_UNKNOWN || run->ctl->repeated);
+	if (is_unknown && (seed || plan->disks.n))
+		ctl_say("The new files of %s were kept, because the change may have been made",
+			run->name);
+	if (!is_done && !is_unknown && has_files && seed)
+		unlink(seed);
+	if (!is_done && !is_unknown && has_disks)
+		new_disks_undo(&plan->disks);
+	if (plan->clone)
+		clone_settle(plan->clone, is_done, is_unknown ? EXIT_UNKNOWN : EXIT_FAILED);
+	return is_done;
+}
+
+static bool run_owns_file(const struct spec_run *run, const char *path)
+{
+	const char *volume = field_text(volume_of_file(run->plan->import.volumes, path), "target");
+	const json_t *former;
+	size_t i;
+
+	json_array_foreach(json_object_get(run->plan->record, "former_names"), i, former)
+		if (*volume && vm_directory_has(volume, json_string_value(former), path))
+			return true;
+	return *volume && vm_directory_has(volume, run->name, path);
+}
+
+/* A disk that a clone does not want has only just been copied. */
+static bool run_deletes(const struct spec_run *run)
+{
+	return json_array_size(run->plan->detached) &&
+	       (run->plan->clone || cli_has(run->ctl->call, "delete-disks"));
+}
+
+static void run_settle_detached(const struct spec_run *run)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(run->plan->detached, i, item) {
+		_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+		const char *path = json_string_value(item);
+
+		if (!run_deletes(run))
+			ctl_say("Warning: the file of a detached disk is kept: %s", path);
+		else if (!run_owns_file(run, path))
+			ctl_say("Warning: %s is kept, because it is not in a directory of %s", path,
+				run->name);
+		else if (run->is_plan && !run->plan->clone)
+			ctl_say("Warning: %s would be deleted with all its data, unless a VM still "
+				"uses it then", path);
+		else if (!run->is_plan &&
+			 !content_remove(run->ctl, run->plan->import.volumes, path, false, &error))
+			ctl_say("Warning: a detached disk is kept: %s", error.text);
+	}
+}
+
+/* ---------------------------------------------------------------- the whole */
+
+/* What follows the commit is repeatable: the same spec does what is still missing. */
+static bool run_follow_up(struct spec_run *run, struct ctl_error *ret_error)
+{
+	const struct spec_plan *plan = run->plan;
+	bool grows = json_object_size(plan->growths);
+
+	if (grows && (!wait_success(run->ctl, run->verdict, ret_error) ||
+		      !run_grow(run, false, ret_error)))
+		return false;
+	/* The VM must not stay off because a terminal closes between its stop and its start. */
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	if (plan->restarts && !run_power(run, "stopped", ret_error))
+		return false;
+	if ((plan->restarts || run->defers_power) && !run_power(run, run->power, ret_error))
+		return false;
+	return (!run->ctl->wait && !run_deletes(run)) ||
+	       wait_success(run->ctl, run->verdict, ret_error);
+}
+
+static bool run_change(struct spec_run *run, struct ctl_error *ret_error)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	const struct spec_plan *plan = run->plan;
+	bool is_whole;
+
+	if (!run_send(run, true, ret_error) || (plan->record && !run_grow(run, true, ret_error)))
+		return false;
+	if (run->is_plan ? plan->clone && !clone_copy(plan->clone, ret_error)
+			 : !run_commit(run, ret_error))
+		return false;
+	is_whole = run->is_plan || run_follow_up(run, &error);
+	run_settle_detached(run);
+	if (!is_whole)
+		*ret_error =
+			ctl_error_make(error.exit == EXIT_UNKNOWN ? error.exit : EXIT_FAILED,
+				       error.exit == EXIT_UNKNOWN ? "unknown-outcome" : "failed",
+				       "%s is %s, but not yet in the wanted state: %s", run->name,
+				       plan->record ? "changed" : "created", error.text);
+	return is_whole;
+}
+
+static json_t *run_sentence(const struct spec_run *run, bool is_changed)
+{
+	const struct spec_plan *plan = run->plan;
+	const char *forecast = field_text(run->verdict, "text"), *answer;
+	_cleanup_(buf_free) struct buf text = { 0 };
+
+	if (!is_changed)
+		return json_sprintf("%s already has this spec", run->name);
+	buf_printf(&text, "%s %s %s", run->name, run->is_plan ? "would be" : "is",
+		   !plan->record		    ? "created"
+		   : !json_array_size(plan->changes) ? "restarted"
+		   : plan->restarts		    ? "changed and restarted"
+						    : "changed");
+	if (vm_spec_device(plan->changes, "when", "next-start"))
+		buf_append_str(&text, "; some changes wait for its next start");
+	/* The forecast for a VM that starts names its node, or says why there is none. */
+	answer = strstr(forecast, "; the answer would be");
+	if (run->is_plan && strcmp(run->power, "stopped") != 0 &&
+	    (!plan->record || field_is(plan->before, "power", "stopped")))
+		buf_printf(&text, "; %.*s", answer ? (int)(answer - forecast) : INT_MAX, forecast);
+	return json_string(buf_str(&text));
+}
+
+json_t *spec_plan_run(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	struct spec_run run = { plan, plan->import.ctl, plan->import.name,
+				field_text(plan->after, "power"),
+				cli_has(plan->import.call, "plan") };
+	const char *power_before = plan->record ? field_text(plan->before, "power") : "stopped";
+	bool is_changed = json_array_size(plan->changes) || plan->restarts;
+	json_t *vm = NULL, *result = NULL;
+
+	run.defers_power = strcmp(power_before, run.power) != 0 &&
+			   (json_object_size(plan->growths) || json_array_size(plan->steps));
+	if ((!is_changed || run_change(&run, ret_error)) &&
+	    (run.is_plan || (vm = spec_ask_vm(run.ctl, run.name, ret_error))))
+		result = json_pack("{s:b,s:b,s:b,s:b,s:o,s:O,s:I,s:O?,s:O,s:o?}",
+				   "changed", is_changed, "created", !plan->record,
+				   "plan", run.is_plan, "restarted", plan->restarts,
+				   "text", run_sentence(&run, is_changed), "changes", plan->changes,
+				   "op", field_number(run.verdict, "op"),
+				   "before", plan->record ? plan->before : NULL,
+				   "after", plan->after, "vm", vm);
+	json_decref(run.verdict);
+	return result;
+}
