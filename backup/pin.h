@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What an administrator has said of a point: that retention must keep it, and a note. This is a
+ * A pin is an administrator's note on a point, and the order that retention must keep it. It is a
  * file of its own, because checks rewrite the record at any time. It is not sent to peers.
  */
 #ifndef BACKUP_PIN_H

@@ -24,6 +24,7 @@ enum { LAST_WORDS_MAX = 4096, CAUSE_MAX = 300 }; /* of a tool that talks */
 static const int held[] = { SIGINT, SIGTERM, SIGHUP };
 static struct sigaction before[ARRAY_SIZE(held)];
 static int interruption; /* a descriptor that is readable after it; 0: signals are not held */
+static unsigned holders;
 
 static void subprocess_on_signal(int signal)
 {
@@ -44,6 +45,8 @@ void subprocess_hold_signals(void)
 {
 	struct sigaction action = { .sa_handler = subprocess_on_signal };
 
+	if (holders++)
+		return;
 	interruption = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	sigemptyset(&action.sa_mask);
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++) {
@@ -64,6 +67,8 @@ bool subprocess_was_interrupted(void)
 void subprocess_let_signals(void)
 {
 	was_interrupted = subprocess_interrupted();
+	if (--holders)
+		return;
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++)
 		sigaction(held[i], &before[i], NULL);
 	close(interruption);

@@ -52,7 +52,7 @@ bool subprocess_is_there(const char *name);
 
 /*
  * Until subprocess_let_signals(), Ctrl-C and other terminating signals end only the running
- * program, so that the caller can clean up.
+ * program, so that the caller can clean up. The pair may be nested.
  */
 void subprocess_hold_signals(void);
 void subprocess_let_signals(void);

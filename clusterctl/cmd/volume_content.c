@@ -56,13 +56,15 @@ static bool gather_files(struct ctl *ctl, const char *name, json_t *files, bool 
 	    !ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
 		return false;
 	users.volumes = volumes;
-	users.only = field_with_id(volumes, field_number(named, "id"));
 	if (!content_users_find(&users, ctl, ret_error))
 		return false;
+	if (!field_true(users.status, "current"))
+		ctl_say("Warning: this node has no quorum, so it cannot tell which disks are "
+			"orphans");
 	json_array_foreach(volumes, i, volume) {
 		_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 
-		if (name ? volume != users.only : field_true(volume, "for_backups"))
+		if (name ? !field_is(volume, "name", name) : field_true(volume, "for_backups"))
 			continue;
 		if (content_is_here(volume, &error))
 			*is_whole &= content_list(volume, &users, files);
@@ -119,6 +121,17 @@ int cmd_image_list(struct ctl *ctl, const struct cli_call *call)
 				       "upload or clusterctl image fetch.");
 }
 
+static bool remove_in_time(struct ctl *ctl, const json_t *volumes, const char *path, bool is_plan,
+			   struct ctl_error *ret_error)
+{
+	bool is_removed;
+
+	content_deadline_begin(ctl);
+	is_removed = content_remove(ctl, volumes, path, is_plan, ret_error);
+	content_deadline_end();
+	return is_removed;
+}
+
 int cmd_image_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	bool is_plan = cli_has(call, "plan"), asks = !is_plan && !cli_has(call, "yes");
@@ -128,14 +141,14 @@ int cmd_image_remove(struct ctl *ctl, const struct cli_call *call)
 
 	if (!ctl_ask_list(ctl, ctl_request("volumes"), &volumes, &error) ||
 	    !(path = new_disk_resolve(volumes, cli_word(call, 0), &error)) ||
-	    (asks && !content_remove(ctl, volumes, path, true, &error)))
+	    (asks && !remove_in_time(ctl, volumes, path, true, &error)))
 		return ctl_fail(ctl, &error);
 	if (asks)
 		ctl_say("No VM of this cluster uses %s, but it may be the only copy of its data.",
 			path);
 	if (asks && !(confirm_can_ask("--yes") && confirm_ask("Delete it?", NULL)))
 		return EXIT_FAILED;
-	if (!content_remove(ctl, volumes, path, is_plan, &error))
+	if (!remove_in_time(ctl, volumes, path, is_plan, &error))
 		return ctl_fail(ctl, &error);
 	text = mem_printf("%s %s deleted", cli_word(call, 0), is_plan ? "would be" : "is");
 	ctl_say("%s", text);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A command that only reads from volumes ends with an error if one of them hangs. Otherwise open
+ * A command that looks through volumes ends with an error if one of them hangs. Otherwise open
  * web pages would soon fill all places for readers with such commands.
  */
 #ifndef CLUSTERCTL_CONTENT_DEADLINE_H

@@ -9,9 +9,8 @@
 #include <sys/stat.h>
 
 #include "clusterctl/content/users.h"
+#include "clusterctl/vm/vm_directory.h"
 
-#define CONTENT_ISO_DIRECTORY "iso"
-#define CONTENT_IMAGE_DIRECTORY "images"
 enum { CONTENT_FILES_MAX = 50000, CONTENT_DEPTH_MAX = 6 };
 
 /* Returns "iso", "image", "disk" or "other" for a path relative to its volume. */

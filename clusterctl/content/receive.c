@@ -116,6 +116,8 @@ bool reception_prepare(struct reception *reception, const char *volume, struct c
 				  "%s:%s already exists: choose another name, or remove that file "
 				  "first",
 				  volume, reception->file);
+	/* The rest of a killed transfer must not keep its repeat from fitting. */
+	staging_sweep(field_text(reception->volume, "target"));
 	return check_room(reception, reception->bytes, ret_error);
 }
 

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/client/volume.h"
+#include "clusterctl/content/deadline.h"
 #include "clusterctl/content/listing.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/found/present_disk.h"
@@ -16,6 +17,8 @@
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/device/changes_file.h"
 #include "file/file.h"
+
+enum { LEVEL_OF_JOBS = 3 };
 
 /* A definition may name a file anywhere, such as in a libvirt pool or on QEMU's command line. */
 static bool is_unnamed_by(struct ctl *ctl, const json_t *vm, const char *path,
@@ -25,8 +28,13 @@ static bool is_unnamed_by(struct ctl *ctl, const json_t *vm, const char *path,
 	const char *name = field_text(vm, "name");
 	_cleanup_(freep) char *xml = NULL;
 
-	if (!definition_get(ctl, name, &xml, ret_error))
-		return false;
+	if (!definition_get(ctl, name, &xml, ret_error)) {
+		bool is_removed = ret_error->exit == EXIT_NO_SUCH;
+
+		if (is_removed)
+			ctl_error_free(ret_error);
+		return is_removed;
+	}
 	for (char *at = xml; (at = strchr(at, '\''));)
 		*at = '"';
 	return (!strstr(xml, path) && !strstr(xml, in_pool) &&
@@ -36,30 +44,34 @@ static bool is_unnamed_by(struct ctl *ctl, const json_t *vm, const char *path,
 			  name);
 }
 
-static bool is_unused(struct ctl *ctl, const json_t *volumes, const char *path,
+/* A caller that passes ret_vms gets the records of all VMs. */
+static bool is_unused(struct ctl *ctl, const json_t *volumes, const char *path, json_t **ret_vms,
 		      struct ctl_error *ret_error)
 {
 	_cleanup_(content_users_free) struct content_users users = { volumes };
-	json_auto_t *names = NULL, *status = NULL;
-	const json_t *vm;
-	size_t i;
+	json_auto_t *names = NULL;
 
-	if (!content_users_find(&users, ctl, ret_error) ||
-	    !ctl_ask_object(ctl, ctl_request("status"), &status, ret_error))
+	if (!content_users_find(&users, ctl, ret_error))
 		return false;
-	if (!field_true(status, "current")) {
+	if (!field_true(users.status, "current")) {
 		*ret_error = ctl_error_make(EXIT_NO_QUORUM, "no-quorum", "this node has no quorum, "
 					    "so it cannot know whether a VM uses %s", path);
 		return false;
 	}
+	if (field_number(json_object_get(users.status, "cluster"), "feature_level") <
+		    LEVEL_OF_JOBS &&
+	    volume_disk_is_for(volume_of_file(volumes, path)))
+		return CTL_REFUSE(ret_error, "wrong-state",
+				  "at this feature level the cluster cannot know whether a restore "
+				  "is writing to %s: run clusterctl cluster upgrade first",
+				  path);
 	names = content_users_of(&users, path);
 	if (json_array_size(names))
 		return CTL_REFUSE(ret_error, "wrong-state",
 				  "%s is still used by %s, so it cannot be deleted", path,
 				  json_string_value(json_array_get(names, 0)));
-	json_array_foreach(users.vms, i, vm)
-		if (!is_unnamed_by(ctl, vm, path, ret_error))
-			return false;
+	if (ret_vms)
+		*ret_vms = json_incref(users.vms);
 	return !present_disk_is_open(path) || CTL_REFUSE(ret_error, "busy",
 							 "%s is open in QEMU, perhaps on another "
 							 "machine, so it cannot be deleted",
@@ -74,14 +86,18 @@ static bool is_no_base(const json_t *files, const char *path, struct ctl_error *
 	size_t i;
 
 	json_array_foreach(files, i, file) {
-		_cleanup_(freep) char *base = content_base_of(field_text(file, "path"));
-		_cleanup_(freep) char *real_base = base ? realpath(base, NULL) : NULL;
+		_cleanup_(argv_free) struct argv parts = { 0 };
 
-		if (real && real_base && strcmp(real, real_base) == 0 &&
-		    !field_is(file, "path", path))
-			return CTL_REFUSE(ret_error, "wrong-state",
-					  "%s is built on %s: delete that image first",
-					  field_text(file, "id"), path);
+		if (real && !field_is(file, "path", path))
+			content_parts_of(field_text(file, "path"), &parts);
+		for (size_t p = 0; real && p < parts.count; p++) {
+			_cleanup_(freep) char *part = realpath(parts.items[p], NULL);
+
+			if (part && strcmp(real, part) == 0)
+				return CTL_REFUSE(ret_error, "wrong-state",
+						  "%s is built on %s: delete that image first",
+						  field_text(file, "id"), path);
+		}
 	}
 	return true;
 }
@@ -117,14 +133,14 @@ bool content_remove(struct ctl *ctl, const json_t *volumes, const char *path, bo
 {
 	const json_t *volume = volume_of_file(volumes, path), *file = NULL, *each;
 	const char *device = volume_disk_name(volumes, path, &volume);
-	json_auto_t *files = json_array();
+	json_auto_t *files = json_array(), *vms = NULL;
+	bool is_whole;
 	size_t i;
 
 	if (volume && !content_is_here(volume, ret_error))
 		return false;
 	/* Only what is listed can be deleted, which rules out links and hidden files. */
-	if (volume)
-		content_list(volume, NULL, files);
+	is_whole = volume && content_list(volume, NULL, files);
 	json_array_foreach(files, i, each)
 		if (field_is(each, "path", path) && !field_is(each, "kind", "other"))
 			file = each;
@@ -135,11 +151,24 @@ bool content_remove(struct ctl *ctl, const json_t *volumes, const char *path, bo
 					    path);
 		return false;
 	}
-	if (!is_unused(ctl, volumes, path, ret_error) ||
+	if (!is_whole && !field_is(file, "kind", "iso"))
+		return CTL_REFUSE(ret_error, "not-ready",
+				  "not all files of volume %s can be listed, so another image may "
+				  "be built on %s: see clusterctl volume content",
+				  field_text(volume, "name"), path);
+	if (!is_unused(ctl, volumes, path, &vms, ret_error) ||
 	    (!device && !is_no_base(files, path, ret_error)))
 		return false;
+	json_array_foreach(vms, i, each)
+		if (!is_unnamed_by(ctl, each, path, ret_error))
+			return false;
 	if (is_plan)
 		return true;
+	/* The checks take seconds in a large cluster, and a VM may have got the file meanwhile. */
+	if (!is_unused(ctl, volumes, path, NULL, ret_error))
+		return false;
+	/* A large file takes long to delete, which must not be reported as a failure to read. */
+	content_deadline_end();
 	if (device)
 		return volume_disk_drop(ctl, field_text(volume, "name"), device, ret_error);
 	return delete_file(path, is_abandoned(ctl, file), ret_error);

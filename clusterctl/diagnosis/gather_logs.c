@@ -56,7 +56,7 @@ static enum outcome ask_part(struct gathering *gathering, json_t *ask, struct no
 		*ret_part = json_incref(part);
 		return GOT;
 	}
-	return node_failed(log, "the report has reached its time limit");
+	return node_failed(log, "the time limit for fetching logs was reached");
 }
 
 /* False: the part is damaged, or brings nothing that the text lacks. */

@@ -606,10 +606,18 @@ static bool clone_has_files(const struct clone *clone)
 	return clone->import.has_place && !cli_has(clone->import.call, "plan");
 }
 
+static void clone_release_source(struct clone *clone)
+{
+	restart_timeout(clone->import.ctl);
+	job_defer_cancel(true);
+	source_snapshot_remove(&clone->snapshot);
+	job_defer_cancel(false);
+}
+
 bool clone_copy(struct clone *clone, struct ctl_error *ret_error)
 {
 	struct import *import = &clone->import;
-	bool is_done = true;
+	bool is_done;
 
 	/* vm add of a linked clone's definition would not say what it is built on. */
 	if (!clone->linked)
@@ -619,20 +627,17 @@ bool clone_copy(struct clone *clone, struct ctl_error *ret_error)
 	if (!clone_has_files(clone))
 		return !import->has_place || import_check_space(import, ret_error);
 	job_begin(import->ctl, import->name);
-	/* A cancel waits until the copy can end in order, with the removal of the snapshot. */
-	if (clone->snapshot.ctl) {
-		subprocess_hold_signals();
-		is_done = clone_take_snapshot(clone, ret_error);
-		subprocess_let_signals();
-		is_done =
-			is_done && (!subprocess_was_interrupted() ||
-				    CTL_REFUSE(ret_error, "failed", "the command was interrupted"));
-	}
+	/* A cancel ends only the copy, so that the snapshot is always removed. */
+	subprocess_hold_signals();
+	job_defer_cancel(true);
+	is_done = !clone->snapshot.ctl || clone_take_snapshot(clone, ret_error);
+	job_defer_cancel(false);
 	is_done = is_done && import_copy_all(import, ret_error);
 	if (is_done)
 		job_no_return();
-	restart_timeout(import->ctl);
-	source_snapshot_remove(&clone->snapshot);
+	else
+		clone_release_source(clone);
+	subprocess_let_signals();
 	restart_timeout(import->ctl);
 	return is_done;
 }
@@ -651,6 +656,7 @@ void clone_settle(struct clone *clone, bool added, int exit)
 		ctl_say("%s was kept, because the clone may have been added to the cluster. If "
 			"clusterctl vm list does not show the clone, repeat the command for "
 			"further instructions.", directory);
+	clone_release_source(clone);
 }
 
 int clone_make(struct clone *clone)

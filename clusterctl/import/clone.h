@@ -37,7 +37,7 @@ int clone_make(struct clone *clone);
 /* A caller that adds the VM itself uses these instead. With --plan, nothing is copied. */
 struct clone_draft clone_draft(const struct clone *clone);
 bool clone_copy(struct clone *clone, struct ctl_error *ret_error);
-/* Removes the files if the exit shows that the cluster has refused the VM. */
+/* Removes the temporary snapshot, and the files if the exit shows that the VM was refused. */
 void clone_settle(struct clone *clone, bool added, int exit);
 
 #endif

@@ -7,6 +7,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/client/wait_operation.h"
 #include "process/clock.h"
@@ -20,6 +21,25 @@ static json_t *snapshot_request(const struct source_snapshot *snapshot, const ch
 			 snapshot->name, "plan", plan);
 }
 
+/* The end of a backup merges its own snapshot, which would be among the images that are copied. */
+static bool is_below_backups(const struct source_snapshot *snapshot, const json_t *vm,
+			     struct ctl_error *ret_error)
+{
+	const json_t *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(vm, "snapshots"), i, record) {
+		if (field_is(record, "name", snapshot->name))
+			break;
+		if (field_number(record, "backup"))
+			return CTL_REFUSE(ret_error, "busy",
+					  "%s is being backed up or replicated: clone it when that "
+					  "has finished",
+					  snapshot->vm_name);
+	}
+	return true;
+}
+
 bool source_snapshot_plan(struct source_snapshot *snapshot, struct ctl *ctl, const json_t *source,
 			  struct ctl_error *ret_error)
 {
@@ -30,7 +50,8 @@ bool source_snapshot_plan(struct source_snapshot *snapshot, struct ctl *ctl, con
 	ctl_say("- %s is running, so the clone is a copy of a temporary snapshot, without its "
 		"memory",
 		snapshot->vm_name);
-	return wait_change(ctl, snapshot_request(snapshot, "vm-snapshot-add", true), ret_error);
+	return is_below_backups(snapshot, source, ret_error) &&
+	       wait_change(ctl, snapshot_request(snapshot, "vm-snapshot-add", true), ret_error);
 }
 
 bool source_snapshot_take(struct source_snapshot *snapshot, struct ctl_error *ret_error)
@@ -53,7 +74,8 @@ json_t *source_snapshot_read(const struct source_snapshot *snapshot, struct ctl_
 	size_t i;
 
 	if (!ctl_ask_object(snapshot->ctl, json_pack("{s:s,s:s}", "do", "vm", "name", snapshot->vm),
-			    &vm, ret_error))
+			    &vm, ret_error) ||
+	    !is_below_backups(snapshot, vm, ret_error))
 		return NULL;
 	json_array_foreach(json_object_get(vm, "snapshots"), i, record)
 		if (field_is(record, "name", snapshot->name) &&
@@ -82,7 +104,8 @@ void source_snapshot_remove(struct source_snapshot *snapshot)
 			job_advise("");
 			break;
 		}
-		if (strcmp(error.code, "busy") != 0 || clock_ms() > end_ms) {
+		if (!text_list_has("busy,stale,not-ready,no-quorum", error.code) ||
+		    clock_ms() > end_ms) {
 			ctl_say("Warning: %s may still have a temporary snapshot (%s): remove it "
 				"with clusterctl vm snapshot remove %s %s",
 				snapshot->vm_name, error.text, snapshot->vm_name, snapshot->name);

@@ -7,6 +7,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
+#include "clusterctl/vm/vm_directory.h"
 
 #define DRIVERS "virtio-win.iso"
 
@@ -30,10 +31,13 @@ static char *find_drivers(const struct import *import, const char *cdrom)
 	const json_t *volume;
 	size_t i;
 
-	json_array_foreach (import->volumes, i, volume)
+	json_array_foreach (import->volumes, i, volume) {
+		const char *top = field_text(volume, "target");
+		_cleanup_(freep) char *uploads = mem_printf("%s/" CONTENT_ISO_DIRECTORY, top);
+
 		if (!path && !field_true(volume, "for_backups"))
-			path = drivers_in(field_text(volume, "target"),
-					  strlen(field_text(volume, "target")));
+			path = drivers_in(top, strlen(top)) ?: drivers_in(uploads, strlen(uploads));
+	}
 	return path;
 }
 

@@ -60,6 +60,8 @@ bool spec_seed_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 	const json_t *given = spec_wanted(plan->given, plan->before, "cloud_init");
 	const json_t *seed = spec_essence_seed(plan->old_essence);
 	const char *path = field_text(seed, "source");
+	const char *first_mac =
+		field_text(json_array_get(json_object_get(plan->before, "nics"), 0), "mac");
 	const json_t *note = seed ? json_object_get(plan->source.files, path) : NULL;
 
 	if (json_is_object(given) && json_is_string(note))
@@ -73,8 +75,14 @@ bool spec_seed_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 		ctl_say("Warning: with a new seed, cloud-init sets %s up again at its next start, "
 			"and replaces its SSH host keys",
 			plan->import.name);
+	else if (!json_is_null(given) && *first_mac &&
+		 (*field_text(note, "ip") || *field_text(note, "network_config")) &&
+		 !domain_edit_find(plan->hardware, WIRE__DOM_CHANGE__KIND__NIC, first_mac, NULL))
+		ctl_say("Warning: cloud-init has tied the guest's addresses to the card %s, so the "
+			"guest may lose its network without that card",
+			first_mac);
 	if (seed && (json_is_null(given) || seed_is_asked(&plan->import.seed))) {
-		json_array_append_new(plan->detached, json_string(path));
+		json_object_set_new(plan->detached, "seed", json_string(path));
 		domain_edit_remove(plan->hardware, WIRE__DOM_CHANGE__KIND__DISK,
 				   field_text(seed, "target"));
 	}

@@ -229,11 +229,9 @@ bool spec_disks_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 	for (i = 0; i < plan->disks.n; i++)
 		if (!disk_add(plan, i, ret_error))
 			return false;
-	json_array_foreach(json_object_get(plan->before, "disks"), i, present) {
-		if (vm_spec_device(matches, "target", field_text(present, "target")))
-			continue;
-		json_array_append_new(plan->detached, json_string(disk_path(plan, present)));
-		domain_edit_remove(plan->hardware, DISK, field_text(present, "target"));
-	}
+	json_array_foreach(json_object_get(plan->before, "disks"), i, present)
+		if (!vm_spec_device(matches, "target", field_text(present, "target")))
+			json_object_set_new(plan->detached, field_text(present, "target"),
+					    json_string(disk_path(plan, present)));
 	return true;
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which changes of a spec a running guest can take, and which wait for its next start. */
+#include <errno.h>
 #include <string.h>
 
 #include "api/json_field.h"
 #include "api/vm_spec.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/spec/plan.h"
 #include "domain/device/platform.h"
 
@@ -108,7 +110,40 @@ static bool live_takes(struct live *live, const char *path)
 		return live_card(live, device, key);
 	if (strcmp(field, "cd") == 0)
 		return live_cd(live);
+	live->plan->leaves_behind |= text_list_has("cpu,boot", field);
 	return !text_list_has("cpu,tpm,boot,cloud_init", field);
+}
+
+/* The running guest may hold the last copy of a file that was deleted. */
+static bool live_has_files(const struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(plan->old_essence, "disks"), i, disk) {
+		const char *path = field_text(disk, "source");
+
+		if (volume_of_file(plan->import.volumes, path) && !field_true(disk, "readonly") &&
+		    field_is(plan->source.files, path, strerror(ENOENT)))
+			return CTL_REFUSE(ret_error, "wrong-state",
+					  "%s is not restarted, because this node does not find "
+					  "its disk %s: see clusterctl vm show %s",
+					  plan->import.name, path, plan->import.name);
+	}
+	return true;
+}
+
+static void live_decide_failed(struct spec_plan *plan)
+{
+	if (!field_is(plan->record, "phase", "failed"))
+		return;
+	plan->retries = field_is(plan->after, "power", "running") &&
+			(json_object_get(plan->given, "power") || cli_has(plan->import.call, "resta"
+											     "rt"));
+	if (plan->changes_definition && *field_text(plan->record, "image"))
+		ctl_say("Warning: %s has saved memory, so it gets its new hardware only with "
+			"clusterctl vm start --cold, or after its next shutdown",
+			plan->import.name);
 }
 
 bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
@@ -117,7 +152,8 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 	struct live live = { plan, json_is_object(running) ? running : plan->old_essence };
 	bool runs_on = record && !text_list_has("off,failed", field_text(record, "phase")) &&
 		       !field_is(plan->after, "power", "stopped");
-	bool waits = runs_on && field_true(record, "pending_restart");
+	bool waits = runs_on && (field_true(record, "pending_restart") || field_true(record, "behin"
+											     "d"));
 	json_t *change;
 	size_t i;
 
@@ -129,14 +165,20 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 	}
 	plan->restarts = waits && cli_has(plan->import.call, "restart") &&
 			 field_is(plan->after, "power", "running");
-	/* No record would show that this change waits, and the next change would drop it. */
+	/* The record would give the running guest too few vCPUs until its next start. */
 	if (live.loses_vcpus && !plan->restarts)
 		return CTL_REFUSE(ret_error, "wrong-state", "a running guest does not give back "
 				  "vCPUs: allow a restart, or change vcpus_max as well");
+	if (!field_true(plan->after, "managed") &&
+	    (plan->restarts || json_array_size(plan->steps) || json_object_size(plan->growths)))
+		return CTL_REFUSE(ret_error, "wrong-state",
+				  "the cluster does not touch the guest or the disks of an "
+				  "unmanaged VM: make this change while managed is true");
+	live_decide_failed(plan);
 	if (!plan->restarts)
 		return true;
 	json_array_clear(plan->steps);
 	json_array_foreach(plan->changes, i, change)
 		json_object_set_new(change, "when", json_string("now"));
-	return true;
+	return live_has_files(plan, ret_error);
 }

@@ -139,6 +139,18 @@ static bool machine_edit_cd(struct spec_plan *plan, struct ctl_error *ret_error)
 	return true;
 }
 
+/* An order of kinds would boot only the first disk. */
+static bool boots_from_later_disk(const json_t *spec)
+{
+	const json_t *disks = json_object_get(spec, "disks");
+
+	for (size_t i = 1; i < json_array_size(disks); i++)
+		if (field_lists(json_object_get(spec, "boot"),
+				field_text(json_array_get(disks, i), "target")))
+			return true;
+	return false;
+}
+
 static bool machine_edit_boot(struct spec_plan *plan, struct ctl_error *ret_error)
 {
 	const json_t *wanted = spec_wanted(plan->given, plan->before, "boot");
@@ -148,8 +160,10 @@ static bool machine_edit_boot(struct spec_plan *plan, struct ctl_error *ret_erro
 	if (wanted && domain_boots_kernel(plan->hardware))
 		ctl_say("Warning: the definition of %s names a kernel, so the boot order has no "
 			"effect", plan->import.name);
-	return !wanted || domain_boot_order_set_kinds(plan->hardware, order) ||
-	       domain_boot_order_set(plan->hardware, order, why, sizeof(why)) == 0 ||
+	if (!wanted || (!(field_lists(wanted, "disk") && boots_from_later_disk(plan->before)) &&
+			domain_boot_order_set_kinds(plan->hardware, order)))
+		return true;
+	return domain_boot_order_set(plan->hardware, order, why, sizeof(why)) == 0 ||
 	       CTL_REFUSE(ret_error, "invalid", "%s", why);
 }
 

@@ -186,6 +186,8 @@ static bool plan_write_definition(struct spec_plan *plan, struct ctl_error *ret_
 {
 	struct import *import = &plan->import;
 	struct buf xml = { 0 };
+	const char *target;
+	json_t *path;
 
 	domain_edit_write(plan->hardware, &xml);
 	import->xml = buf_steal_str(&xml);
@@ -194,8 +196,16 @@ static bool plan_write_definition(struct spec_plan *plan, struct ctl_error *ret_
 	if (import->seed.path)
 		json_object_set_new(plan->source.files, import->seed.path,
 				    cloud_config_spec(&import->seed.config));
-	return plan_read_definition(plan, import->xml, ret_error) &&
-	       (plan->essence = spec_essence(plan->hardware, ret_error));
+	if (!plan_read_definition(plan, import->xml, ret_error))
+		return false;
+	/* Disks go last, so that no new seed or CD drive takes one of their targets. */
+	json_object_foreach(plan->detached, target, path)
+		domain_edit_remove(plan->hardware, WIRE__DOM_CHANGE__KIND__DISK, target);
+	domain_edit_write(plan->hardware, &xml);
+	free(import->xml);
+	import->xml = buf_steal_str(&xml);
+	plan->essence = spec_essence(plan->hardware, ret_error);
+	return plan->essence;
 }
 
 static void plan_compare(struct spec_plan *plan)
@@ -241,7 +251,7 @@ bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name, c
 	plan->given = given;
 	plan->source = (struct spec_source){ NULL, import->volumes, import->nodes, json_object() };
 	plan->growths = json_object();
-	plan->detached = json_array();
+	plan->detached = json_object();
 	plan->steps = json_array();
 	if (!(plan->record ? plan_begin_present : plan_begin_new)(plan, ret_error) ||
 	    !spec_machine_edit_size(plan, ret_error) || !spec_disks_edit(plan, ret_error) ||

@@ -33,11 +33,13 @@ struct spec_plan {
 	const json_t *new_entries[NEWDISKS_MAX]; /* of given, for each of these disks */
 	struct image images[NEWDISKS_MAX];	 /* their contents; path NULL: none */
 	json_t *growths;		/* the new size in MiB, by target */
-	json_t *detached;		/* the paths of the files that the VM loses */
+	json_t *detached;		/* the files that the VM loses, by target or "seed" */
 
 	json_t *changes;		/* as vm_spec_diff(), with "when" */
 	json_t *steps;			/* the key "live" of vm-apply */
 	bool changes_definition, restarts;
+	bool retries;			/* a VM that has failed is started again */
+	bool leaves_behind;		/* a change waits that the essence does not show */
 };
 
 /* Reads the options of vm apply from ctl->call. The plan must be zeroed, and freed in any case. */

@@ -272,20 +272,24 @@ json_t *spec_read(const struct spec_source *source, const struct hardware *hardw
 static json_t *status_pending(const struct spec_source *source)
 {
 	const json_t *record = source->record, *live = json_object_get(record, "live");
-	json_auto_t *running = NULL, *next = NULL;
+	const json_t *essence = json_object_get(record, "essence");
+	bool has_edit = field_true(record, "pending_restart") && json_is_object(live);
+	json_auto_t *running = outline(source, has_edit ? live : essence);
+	json_auto_t *next = outline(source, essence);
+	const char *other = NULL;
 	json_t *changes, *change;
 	size_t i;
 
-	if (!field_true(record, "pending_restart") || !json_is_object(live) ||
-	    field_is(record, "phase", "off"))
+	if (field_is(record, "phase", "off"))
 		return json_array();
-	running = outline(source, live);
-	next = outline(source, json_object_get(record, "essence"));
 	changes = vm_spec_diff(running, next);
-	if (!json_array_size(changes))
-		json_array_append_new(changes,
-				      json_pack("{s:s,s:n,s:s}", "field", "definition", "from",
-						"to", field_text(record, "pending")));
+	if (has_edit && !json_array_size(changes))
+		other = field_text(record, "pending");
+	else if (field_true(record, "behind"))
+		other = "the boot order, the CPU model, or a value that the guest did not take";
+	if (other)
+		json_array_append_new(changes, json_pack("{s:s,s:n,s:s}", "field", "definition",
+							 "from", "to", other));
 	json_array_foreach(changes, i, change)
 		json_object_set_new(change, "when", json_string("next-start"));
 	return changes;

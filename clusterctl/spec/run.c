@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Carries a plan out: all checks, the new files, one change in the cluster, and what follows it. */
 #include <limits.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,7 +23,7 @@ struct spec_run {
 	struct spec_plan *plan;
 	struct ctl *ctl;
 	const char *name, *power;
-	bool is_plan;
+	bool is_plan, changes_power;
 	bool defers_power;		/* the power state changes last, by a request of its own */
 	json_t *verdict;		/* of the last request */
 };
@@ -54,16 +53,16 @@ static json_t *request_add(const struct spec_run *run, bool is_plan)
 static json_t *request_change(const struct spec_run *run, bool is_plan)
 {
 	const struct spec_plan *plan = run->plan;
-	const char *wanted = field_is(plan->before, "power", run->power) ? NULL : run->power;
+	bool has_power = run->changes_power && (is_plan || !run->defers_power);
 
-	if (run->defers_power && !is_plan)
-		wanted = NULL;
-	return json_pack("{s:s,s:s,s:s*,s:s*,s:O,s:o,s:s*,s:b}", "do", "vm-apply", "name",
-			 run->name, "revision",
-			 json_string_value(json_object_get(plan->record, "revision")), "xml",
-			 plan->changes_definition ? plan->import.xml : NULL, "live", plan->steps,
-			 "set", spec_settings_changes(plan->before, plan->after), "wanted", wanted,
-			 "plan", is_plan);
+	return json_pack("{s:s,s:s,s:O*,s:s*,s:O,s:o,s:s*,s:b,s:b,s:b}",
+			 "do", "vm-apply", "name", run->name,
+			 "revision", json_object_get(plan->record, "revision"),
+			 "xml", plan->changes_definition ? plan->import.xml : NULL,
+			 "live", plan->steps,
+			 "set", spec_settings_changes(plan->before, plan->after),
+			 "wanted", has_power ? run->power : NULL, "restart", plan->restarts,
+			 "behind", plan->leaves_behind, "plan", is_plan);
 }
 
 static bool run_ask(struct spec_run *run, json_t *request, struct ctl_error *ret_error)
@@ -82,14 +81,12 @@ static bool run_send(struct spec_run *run, bool is_plan, struct ctl_error *ret_e
 	return true;
 }
 
-/* Waits for the operation before, and asks for that power state. */
-static bool run_power(struct spec_run *run, const char *wanted, struct ctl_error *ret_error)
+/* Waits for the operation before, and asks for the wanted power state. */
+static bool run_power(struct spec_run *run, struct ctl_error *ret_error)
 {
 	return wait_success(run->ctl, run->verdict, ret_error) &&
-	       run_ask(run,
-		       json_pack("{s:s,s:{s:{s:s,s:s}}}", "do", "command", "command", "vm_want",
-				 "name", run->name, "wanted", wanted),
-		       ret_error);
+	       run_ask(run, json_pack("{s:s,s:s,s:s}", "do", "vm-apply", "name", run->name,
+				      "wanted", run->power), ret_error);
 }
 
 /* A disk grows in one of three ways, each with its own checks, so vm disk grow does it. */
@@ -181,16 +178,16 @@ static bool run_owns_file(const struct spec_run *run, const char *path)
 /* A disk that a clone does not want has only just been copied. */
 static bool run_deletes(const struct spec_run *run)
 {
-	return json_array_size(run->plan->detached) &&
+	return json_object_size(run->plan->detached) &&
 	       (run->plan->clone || cli_has(run->ctl->call, "delete-disks"));
 }
 
 static void run_settle_detached(const struct spec_run *run)
 {
-	const json_t *item;
-	size_t i;
+	const char *target;
+	json_t *item;
 
-	json_array_foreach(run->plan->detached, i, item) {
+	json_object_foreach(run->plan->detached, target, item) {
 		_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 		const char *path = json_string_value(item);
 
@@ -219,12 +216,7 @@ static bool run_follow_up(struct spec_run *run, struct ctl_error *ret_error)
 	if (grows && (!wait_success(run->ctl, run->verdict, ret_error) ||
 		      !run_grow(run, false, ret_error)))
 		return false;
-	/* The VM must not stay off because a terminal closes between its stop and its start. */
-	signal(SIGHUP, SIG_IGN);
-	signal(SIGPIPE, SIG_IGN);
-	if (plan->restarts && !run_power(run, "stopped", ret_error))
-		return false;
-	if ((plan->restarts || run->defers_power) && !run_power(run, run->power, ret_error))
+	if (run->defers_power && !run_power(run, ret_error))
 		return false;
 	return (!run->ctl->wait && !run_deletes(run)) ||
 	       wait_success(run->ctl, run->verdict, ret_error);
@@ -281,10 +273,11 @@ json_t *spec_plan_run(struct spec_plan *plan, struct ctl_error *ret_error)
 				field_text(plan->after, "power"),
 				cli_has(plan->import.call, "plan") };
 	const char *power_before = plan->record ? field_text(plan->before, "power") : "stopped";
-	bool is_changed = json_array_size(plan->changes) || plan->restarts;
+	bool is_changed = json_array_size(plan->changes) || plan->restarts || plan->retries;
 	json_t *vm = NULL, *result = NULL;
 
-	run.defers_power = strcmp(power_before, run.power) != 0 &&
+	run.changes_power = strcmp(power_before, run.power) != 0 || plan->retries;
+	run.defers_power = run.changes_power && !plan->restarts &&
 			   (json_object_size(plan->growths) || json_array_size(plan->steps));
 	if ((!is_changed || run_change(&run, ret_error)) &&
 	    (run.is_plan || (vm = spec_ask_vm(run.ctl, run.name, ret_error))))

@@ -136,6 +136,13 @@ static int make_work(struct incoming *incoming, const char *imports)
 	return mkdir(incoming->files, OWNER_ONLY) < 0 ? -errno : 0;
 }
 
+void staging_sweep(const char *volume)
+{
+	_cleanup_(freep) char *imports = mem_printf("%s/.clusterd/import", volume);
+
+	staging_remove_stale(imports);
+}
+
 static int staging_make_dirs(struct incoming *incoming)
 {
 	_cleanup_(freep) char *ours = mem_printf("%s/.clusterd", incoming->volume);

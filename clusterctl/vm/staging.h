@@ -38,6 +38,8 @@ int staging_join(const char *volume, const char *name, struct incoming **ret, st
 int staging_resume(const char *volume, const char *name, struct incoming **ret, struct buf *why);
 /* The directory that holds its files/; other files there end with it. The caller frees it. */
 char *staging_lasting_path(const char *volume, const char *name);
+/* Removes what killed processes have left on that volume. Opening a directory does that, too. */
+void staging_sweep(const char *volume);
 /* Its files are to land in a directory of another name. */
 void staging_aim(struct incoming *incoming, const char *name);
 /* Closes a lasting directory, and removes it. */

@@ -7,6 +7,7 @@
 #include "api/json_field.h"
 #include "base/buf.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 static bool directory_exists(const char *volume, const char *directory)
 {
@@ -77,8 +78,11 @@ char *vm_directory_choose(struct ctl *ctl, const char *volume, const char *name,
 
 	if (directory_exists(volume, name) && !append_records(ctl, name, &records, &own, ret_error))
 		return NULL;
-	for (int n = 2; !vm_directory_holds_disk(volume, directory, own) &&
-			records_name_directory(&records, volume, directory); n++) {
+	for (int n = 2;
+	     !vm_directory_holds_disk(volume, directory, own) &&
+	     (text_list_has(CONTENT_ISO_DIRECTORY "," CONTENT_IMAGE_DIRECTORY, directory) ||
+	      records_name_directory(&records, volume, directory));
+	     n++) {
 		free(directory);
 		directory = mem_printf("%s@%d", name, n);
 	}

@@ -9,6 +9,10 @@
 
 #include "clusterctl/client/session.h"
 
+/* Uploads land in these directories. */
+#define CONTENT_ISO_DIRECTORY "iso"
+#define CONTENT_IMAGE_DIRECTORY "images"
+
 /*
  * The first of NAME, NAME@2, ... that has a disk of the VM with that name, or that no other VM
  * uses, for the caller to free. It may exist all the same. volume: its path. NULL with an error.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the status says of keys and certificates: those that expire, and a rekey that is stuck. */
+/* Key faults in the status are keys and certificates that expire, and a rekey that is stuck. */
 #ifndef CLUSTERD_CONTROL_KEY_FAULTS_H
 #define CLUSTERD_CONTROL_KEY_FAULTS_H
 

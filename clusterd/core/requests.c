@@ -5,10 +5,12 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/apply.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/placement/admission.h"
 #include "clusterd/core/placement/judge.h"
+#include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/tuning_warning.h"
 #include "clusterd/core/state/feature.h"
@@ -18,6 +20,7 @@
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
+#include "messages/spec.h"
 #include "messages/way_on.h"
 #include "wire/command.h"
 #include "wire/message.h"
@@ -242,12 +245,47 @@ static bool is_above(const struct core *core, const Wire__Command *command, char
 	return true;
 }
 
+/* A VM that starts as a part of a change is judged as it will be, before it is shut down. */
+static bool could_start_after(struct core *core, const Wire__Command *command, char *why,
+			      size_t size)
+{
+	const Wire__VmWant *want = command->also ? command->also->want : NULL;
+	_cleanup_(wire_freep) Wire__Verdict *verdict = NULL;
+	char cause[WIRE_TEXT_MAX - 200];
+	const Wire__Vm *vm;
+	bool could = true;
+
+	if (!want || want->wanted != WIRE__VM__WANTED__RUNNING)
+		return true;
+	verdict = apply_try(core->state, command);
+	vm = state_vm_named(core->state, want->name);
+	if (verdict->code == WIRE__VERDICT__CODE__OK &&
+	    (command->also->restarts || (vm->phase == WIRE__VM__PHASE__OFF && !vm->n_maybe))) {
+		Wire__Vm cold = *vm;
+
+		cold.live = NULL;
+		cold.needs = NULL;
+		cold.pending_restart = false;
+		could = !(command->also->restarts &&
+			  needed_files_lost(core->state, vm, NEEDED_TO_START, cause,
+					    sizeof(cause))) &&
+			place_one(core->state, &core->loads, core->standing.ready_nodes, &cold, 0,
+				  cause, sizeof(cause));
+	}
+	state_end(core->state, true);
+	if (!could)
+		snprintf(why, size, MSG_SPEC_NO_START, want->name, cause);
+	return could;
+}
+
 /* Refuses before anything is changed. */
 static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *command, char *why,
 					   size_t size)
 {
 	const Wire__Vm *vm;
 
+	if (!could_start_after(core, command, why, size))
+		return WIRE__VERDICT__CODE__NO_CAPACITY;
 	switch (command->body_case) {
 	case WIRE__COMMAND__BODY_VM_MOVE:
 		vm = state_vm_named(core->state, command->vm_move->name);

@@ -30,3 +30,4 @@ noinst_LIBRARIES += %D%/libapi.a
 unit_tests += tests/unit/api/test_health
 EXTRA_DIST += %D%/README.md
 unit_tests += tests/unit/api/test_refusal
+unit_tests += tests/unit/api/test_vm_spec

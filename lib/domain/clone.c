@@ -158,6 +158,11 @@ bool domain_clone_add_seed(struct hardware *hardware, const char *path)
 	const struct edit_disk disk = { .path = path, .format = "raw", .target = target,
 					.readonly = true };
 
+	/* The seed comes after the first disk, which is the one that the firmware boots. */
+	while (target[2] < 'z' && !edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__DISK, target))
+		target[2]++;
+	if (!edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__DISK, target))
+		target[2] = 'a';
 	while (edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__DISK, target))
 		if (!domain_edit_next_target(target))
 			return false;

@@ -5,7 +5,7 @@
 
 #include "clusterctl/client/session.h"
 
-/* What the other site types, and its parts; typed may be NULL. NULL with an error. */
+/* Returns the command for the other site and its parts, or NULL. typed may be NULL. */
 json_t *peer_introduction(struct ctl *ctl, const char *typed, struct ctl_error *ret_error);
 
 #endif

@@ -159,7 +159,9 @@ int seed_read_spec(const char *path, json_t **ret)
 	if (read(fd, note, SEED_NOTE_SIZE - 1) < 0)
 		return -errno;
 	*ret = cloud_config_spec(&(struct cloud_config){ 0 });
-	spec = json_pack("{s:o?}", "cloud_init", json_loads(note, 0, NULL));
+	spec = json_pack("{s:o}", "cloud_init",
+			 json_loads(note, 0, NULL) ?: json_pack("{s:s,s:s}", "user_data", "unknown",
+								"network_config", "unknown"));
 	if (vm_spec_check(spec, &why))
 		json_object_update(*ret, json_object_get(spec, "cloud_init"));
 	return 0;

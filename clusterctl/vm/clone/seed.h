@@ -36,7 +36,7 @@ bool seed_attach(struct seed *seed, const char *vm, const char *path, char **xml
 /* Makes the image in a directory of staging.h. */
 bool seed_write(const struct seed *seed, const char *directory, struct ctl_error *ret_error);
 
-/* Reads what a seed was made from, or -errno. All fields are empty if the seed has no such note. */
+/* Reads what a seed was made from, or -errno. A seed without a note counts as two files. */
 int seed_read_spec(const char *path, json_t **ret);
 /* Whether this node can make a seed. */
 bool seed_has_tool(struct ctl_error *ret_error);

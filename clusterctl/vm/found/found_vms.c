@@ -284,7 +284,8 @@ static json_t *describe_folder(const struct findings *all, const json_t *found, 
 		if (!first && is_top(image, folder))
 			first = image;
 	}
-	if (!first)
+	/* Uploaded images are no VM, but an older one may have had that name. */
+	if (!first || (strcmp(folder, CONTENT_IMAGE_DIRECTORY) == 0 && !is_same_disk(first, first)))
 		return NULL;
 	disks = json_array();
 	commands = json_array();

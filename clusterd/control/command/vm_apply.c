@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/control/command/hardware.h"
-#include "clusterd/core/vm/revision.h"
 #include "domain/definition.h"
 #include "domain/device/boot_order.h"
 #include "domain/device/disk_limits.h"
@@ -19,7 +18,7 @@
 #define KIND(name) WIRE__DOM_CHANGE__KIND__##name
 
 static const char *const apply_keys[] = { "name", "revision", "xml", "live", "set", "wanted",
-					  "others", NULL };
+					  "others", "restart", "behind", NULL };
 
 /* ---------------------------------------------------------------- settings and power */
 
@@ -79,15 +78,21 @@ static int take_settings_of_others(struct command_builder *builder)
 
 static int take_power(struct command_builder *builder, const Wire__Vm *vm)
 {
-	int wanted = 0;
-	int error = command_take_word(builder, "wanted", &wire__vm__wanted__descriptor, &wanted);
-	Wire__VmWant *want;
+	Wire__VmAlso *also = builder->command->also;
+	bool restarts = false, is_behind = false;
+	int wanted = WIRE__VM__WANTED__RUNNING;
 
-	if (error || !command_given(builder, "wanted"))
-		return error;
-	want = builder->command->also->want = wire_new(&wire__vm_want__descriptor);
-	want->wanted = (Wire__Vm__Wanted)wanted;
-	wire_set(&want->name, vm->name);
+	if (command_take_word(builder, "wanted", &wire__vm__wanted__descriptor, &wanted) < 0 ||
+	    command_take_bool(builder, "restart", &restarts) < 0 ||
+	    command_take_bool(builder, "behind", &is_behind) < 0)
+		return -EINVAL;
+	also->restarts = restarts;
+	also->leaves_behind = is_behind;
+	if (!restarts && !command_given(builder, "wanted"))
+		return 0;
+	also->want = wire_new(&wire__vm_want__descriptor);
+	also->want->wanted = (Wire__Vm__Wanted)wanted;
+	wire_set(&also->want->name, vm->name);
 	return 0;
 }
 
@@ -229,12 +234,6 @@ int command_vm_apply(struct command_builder *builder)
 		error = take_power(builder, vm);
 	if (error || command_given(builder, "xml"))
 		return error ?: take_hardware(builder);
-	/* A start by itself gets the checks of any other start. */
-	if (command->also->want && !vm_settings_in(command)->n_changes) {
-		command->body_case = WIRE__COMMAND__BODY_VM_WANT;
-		command->vm_want = steal_ptr(command->also->want);
-		return 0;
-	}
 	command->body_case = WIRE__COMMAND__BODY_VM_SET;
 	command->vm_set = wire_new(&wire__vm_set__descriptor);
 	wire_set(&command->vm_set->name, vm->name);

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/fencing/wrong_node.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/record.h"
 #include "messages/device_call.h"
@@ -96,9 +98,12 @@ static bool may_power_on(struct apply *apply, const Wire__Node *node)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_DEVICE_CALL_IS_ON,
 			     node->name);
 	else if (node->state == WIRE__NODE__STATE__LOST &&
-		 node_may_hold_managed(apply->state, (uint32_t)node->id))
+		 (node_may_hold_managed(apply->state, (uint32_t)node->id) ||
+		  wrong_node_is_victim(apply->state, node)))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_DEVICE_CALL_NOT_PROVEN,
 			     node->name);
+	else if (disarm_left_ms(apply->state, apply->clock_ms))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_DEVICE_CALL_DISARMED);
 	else if (is_being_switched(apply->state, node))
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_DEVICE_CALL_BUSY, node->name);
 	else
@@ -125,6 +130,8 @@ void apply_node_power_on(struct apply *apply)
 			     node->name);
 		return;
 	}
+	if (node->state == WIRE__NODE__STATE__OFF)
+		apply_incident_switch_on(apply, node, MSG_DEVICE_CALL_IS_OFF);
 	op = call_begin(apply, WIRE__OPERATION__KIND__POWER_ON);
 	op->device = fence->id;
 	apply_commit(apply, op);

@@ -418,6 +418,14 @@ void apply_incident_away(struct apply *apply, const Wire__Node *node, const char
 		note_on(apply, (uint32_t)node->id);
 }
 
+void apply_incident_switch_on(struct apply *apply, const Wire__Node *node, const char *text)
+{
+	if (incident_of(apply->state, (uint32_t)node->id))
+		note_on(apply, (uint32_t)node->id);
+	else
+		apply_incident_away(apply, node, text, true);
+}
+
 void apply_power_on(struct apply *apply, const Wire__Fence *fence)
 {
 	const Wire__FenceBegin *begin = apply->command->fence_begin;

@@ -18,9 +18,12 @@ static void tell_outcome(struct apply *apply, uint64_t id, const char *why)
 	const Wire__Operation *op = state_operation(apply->state, id);
 	const Wire__Node *node = state_node(apply->state, op->node);
 	const char *where = node ? node->name : "a removed node";
-	_cleanup_(freep) char *subject = text_valid_name(op->vm_name, WIRE_NAME_MAX)
-						 ? mem_printf("vm %s", op->vm_name)
-						 : mem_strdup("cluster");
+	bool is_of_file = op->kind == WIRE__OPERATION__KIND__UPLOAD ||
+			  op->kind == WIRE__OPERATION__KIND__FETCH;
+	_cleanup_(freep) char *subject =
+		text_valid_name(op->vm_name, WIRE_NAME_MAX)
+			? mem_printf("%s %s", is_of_file ? "image" : "vm", op->vm_name)
+			: mem_strdup("cluster");
 	bool may_leave_off = op->kind == WIRE__OPERATION__KIND__REPLICA_SWITCH;
 	char kind[WIRE_NAME_MAX] = "";
 

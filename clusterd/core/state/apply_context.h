@@ -277,6 +277,8 @@ void apply_incident_end(struct apply *apply, uint32_t node, Wire__Incident__End 
 			const char *text);
 /* A power test ends with the node away, which becomes an incident; on: it was switched on since. */
 void apply_incident_away(struct apply *apply, const Wire__Node *node, const char *text, bool on);
+/* The proof that the node is off no longer holds. text is for a node without an incident. */
+void apply_incident_switch_on(struct apply *apply, const Wire__Node *node, const char *text);
 /* A node that is up is cut off from a volume, which it has not reached for so long. */
 void apply_incident_storage(struct apply *apply, const Wire__Node *node, const Wire__Volume *volume,
 			    uint64_t missing_ms);

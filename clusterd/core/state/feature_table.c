@@ -187,6 +187,7 @@ static const struct feature_field fields[] = {
 	{ &wire__operation__descriptor, 550, FEATURE_DEVICE_CALLS },
 	{ &wire__vm__descriptor, 550, FEATURE_UPTIME },
 	{ &wire__told__descriptor, 560, FEATURE_WEBHOOKS },
+	{ &wire__vm__descriptor, 551, FEATURE_VM_APPLY },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

@@ -19,6 +19,30 @@ static bool revisions_hold(struct apply *apply, const Wire__VmAlso *also)
 	return true;
 }
 
+static void mark_behind(struct apply *apply, const Wire__VmSet *set)
+{
+	Wire__Vm *vm = set ? apply_vm_open_named(apply, set->name) : NULL;
+
+	if (!vm)
+		return;
+	vm->behind = true;
+	apply_vm_close(apply, vm);
+}
+
+/* A start that is asked for during a shutdown follows it, so a restart needs no client. */
+static void begin_shutdown(struct apply *apply, Wire__Command *part, char *name)
+{
+	Wire__VmWant stop = WIRE__VM_WANT__INIT;
+
+	stop.name = name;
+	part->vm_want = &stop;
+	apply_vm_want(apply);
+	part->vm_want = NULL;
+	if (apply->code == WIRE__VERDICT__CODE__OK &&
+	    state_vm_named(apply->state, name)->phase != WIRE__VM__PHASE__STOPPING)
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_SPEC_NO_RESTART, name);
+}
+
 void apply_vm_also(struct apply *apply, apply_fn *body)
 {
 	const Wire__Command *whole = apply->command;
@@ -35,7 +59,11 @@ void apply_vm_also(struct apply *apply, apply_fn *body)
 		if (part.vm_set && part.vm_set->n_changes)
 			apply_vm_set(apply);
 	}
+	if (also->leaves_behind && apply->code == WIRE__VERDICT__CODE__OK)
+		mark_behind(apply, vm_settings_in(whole));
 	part.body_case = WIRE__COMMAND__BODY_VM_WANT;
+	if (also->want && also->restarts && apply->code == WIRE__VERDICT__CODE__OK)
+		begin_shutdown(apply, &part, also->want->name);
 	part.vm_want = also->want;
 	if (also->want && apply->code == WIRE__VERDICT__CODE__OK)
 		apply_vm_want(apply);

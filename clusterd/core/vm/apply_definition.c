@@ -691,6 +691,9 @@ void apply_vm_live(struct apply *apply)
 	/* During a hardware change the running definition is reported at the end. */
 	if (apply_vm_unchanging(apply, vm)) {
 		apply_vm_runs_as(apply, vm, live);
+		/* A guest may catch up with its definition after the operation has failed. */
+		if (live->live && !vm->live && apply_has(apply, FEATURE_VM_APPLY))
+			vm->pending_restart = false;
 		apply_vm_close(apply, vm);
 	} else {
 		record_free(vm);

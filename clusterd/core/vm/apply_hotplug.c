@@ -143,12 +143,22 @@ static bool has_disk(const Wire__Essence *essence, const Wire__Disk *disk)
 	return false;
 }
 
+/* The essence shows which devices a guest has, but not their limits, links or its balloon. */
+static bool step_is_unseen(const Wire__DomChange *how)
+{
+	return how->kind != WIRE__DOM_CHANGE__KIND__DISK &&
+	       how->kind != WIRE__DOM_CHANGE__KIND__NIC;
+}
+
 void apply_vm_change_drop(Wire__Vm *vm)
 {
 	const Wire__Essence *soon = vm->change->essence;
 	Wire__Essence *live = record_copy(vm->live ? &vm->live->base : &vm->essence->base);
 	size_t before = live->n_disks;
 
+	vm->behind |= vm->change->at_once && step_is_unseen(vm->change->how);
+	for (size_t i = 0; i < vm->change->n_later; i++)
+		vm->behind |= step_is_unseen(vm->change->later[i]);
 	/* The guest may have its new disk, which no other VM may get then. */
 	for (size_t i = 0; vm->n_maybe && i < soon->n_disks; i++) {
 		if (has_disk(live, soon->disks[i]))
@@ -185,6 +195,7 @@ static bool catch_up_further(struct apply *apply, Wire__Vm *vm, const char *fail
 {
 	Wire__VmChange *change = vm->change;
 
+	vm->behind |= failure && step_is_unseen(change->how);
 	if (failure && !*change->failure)
 		record_text(&change->failure, failure);
 	if (!change->n_later)

@@ -300,7 +300,7 @@ static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmS
 	vm->owner = vm->to = step->node;
 	vm->from = 0;
 	vm->last_node = step->node;
-	vm->pending_restart = false;
+	vm->pending_restart = vm->behind = false;
 	vm->unpause = false;
 	vm->freeze = WIRE__VM__FREEZE__THAWED;
 	apply_trouble_new_boot(vm);

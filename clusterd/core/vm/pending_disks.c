@@ -5,6 +5,7 @@
 
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
+#include "domain/clone.h"
 #include "domain/hardware.h"
 
 static bool pending_has_image(const Wire__Essence *essence, const char *source)
@@ -23,7 +24,7 @@ static bool pending_may_be_outdated(const Wire__Essence *defined, const Wire__Di
 	for (size_t i = 0; i < running->n_chain; i++)
 		if (host_resource_is_written(defined, running->chain[i]))
 			return true;
-	return next && !next->cdrom && !running->cdrom &&
+	return next && !next->cdrom && !running->cdrom && !domain_disk_is_seed(next) &&
 	       !pending_has_image(defined, running->source);
 }
 
