@@ -356,6 +356,12 @@ static Wire__Command *change(const char *name, uint32_t memory_mib)
 	wire_set(&body->essence->virt_type, "qemu");
 	body->how = wire_new(&wire__dom_change__descriptor);
 	body->how->memory_mib = memory_mib;
+	/* One change in four is that of vm apply, with two steps. */
+	if (memory_mib % 4 == 0) {
+		body->at_once = true;
+		body->later = mem_new(Wire__DomChange *);
+		body->later[body->n_later++] = wire_dup(&body->how->base);
+	}
 	return COMMAND(VM_CHANGE, body);
 }
 

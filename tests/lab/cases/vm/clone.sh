@@ -63,7 +63,7 @@ done_ ctl vm remove plain,copy --with-disks --yes
 note "the source starts and stops during the copy"
 begin_clone
 done_ ctl vm start gold
-refused 1 'only if it is managed, stopped' ctl vm clone gold other
+refused 1 'a linked clone needs a template' ctl vm clone gold other --linked
 refused 1 'must be stopped .* to become a template' ctl vm set gold template=yes
 done_ ctl vm stop gold --force
 clone_fails 'was started, changed or removed during cloning'

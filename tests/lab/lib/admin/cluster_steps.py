@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands for nodes, volumes, fencing and the cluster as a whole."""
-from .step import LIFE, Step, maybe
-from .world import MACHINES, NODES, PASSPHRASE, SHAPES, WITH_LUN
+import os
+
+from .step import IMAGES, LIFE, Step, maybe
+from .world import ISOS, MACHINES, NODES, PASSPHRASE, SHAPES, WITH_LUN
 
 
 class ForCluster(Step):
@@ -468,6 +470,88 @@ class FenceAdd(ForCluster):
     def judge(self, world, model, before, after):
         if self.given[0] not in after.cluster["fences"]:
             self.wrong("effect", "it is not listed")
+
+
+# ---------------------------------------------------------------- rules
+
+class RuleSet(ForCluster):
+    command, weight, members = "rule set", 1, 2
+
+    @classmethod
+    def options(cls, chance, look):
+        names = sorted(vm["name"] for vm in look.near_vms().values())
+        kind = chance.choice(["apart", "together", "spread", "near"])
+        return [kind, kind[0], *chance.sample(names, cls.members)] if len(names) >= 2 else None
+
+    def may_change(self, before, after):
+        return {(key, self.given[0]) for key in before.vms}
+
+    def judge(self, world, model, before, after):
+        kind, label, *names = self.given
+        if (has := {vm["name"] for vm in after.near_vms().values() if label in vm[kind].split(",")}) != set(names):
+            self.wrong("effect", f"the rule has {sorted(has)}")
+
+
+class RuleRemove(RuleSet):
+    command, weight, members = "rule remove", 2, 0
+
+
+# ---------------------------------------------------------------- files
+
+class ImageUpload(ForCluster):
+    command, weight = "image upload", 0.5
+
+    @classmethod
+    def options(cls, chance, look):
+        return [chance.choice(["shared", "second"]), ISOS[0], "--name", f"{chance.randrange(3)}.iso",
+                *maybe(chance, 0.3, "--checksum", "0" * 64)]
+
+    def do(self, world, before, with_plan):
+        """A plan reads no content."""
+        super().do(world, before, with_plan and not self.has("--checksum"))
+
+    def judge(self, world, model, before, after):
+        if self.has("--checksum") or world.near.execute(world.near.via, "cmp", ISOS[0], self.answer.data["path"]).returncode:
+            self.wrong("effect", "the file is not the one that was asked for")
+
+
+class ImageFetch(ImageUpload):
+    command, weight, is_alone = "image fetch", 0.3, True
+    SERVER = """
+import functools, http.server, os, sys
+server = http.server.HTTPServer(("127.0.0.1", 0), functools.partial(http.server.SimpleHTTPRequestHandler, directory=sys.argv[1]))
+print(server.server_port, flush=True)
+if not os.fork():
+    for output in 1, 2:
+        os.dup2(os.open(os.devnull, os.O_WRONLY), output)
+    server.timeout = 60
+    server.handle_request()
+"""
+
+    def words(self, world, before):
+        folder, name = os.path.split(ISOS[0])
+        port = world.near.execute(world.near.via, "/usr/bin/python3", "-c", self.SERVER, folder).stdout.strip()
+        return [self.given[0], f"http://127.0.0.1:{port}/{name}", *self.given[2:]]
+
+    def how(self):
+        return {"environment": {"no_proxy": "127.0.0.1"}}
+
+    def do(self, world, before, with_plan):
+        super().do(world, before, False)
+
+
+class ImageRemove(ForCluster):
+    """It aims at any image, so most of its draws must be refused. The judge knows which files VMs need."""
+    command, weight = "image remove", 2.5
+
+    @classmethod
+    def options(cls, chance, look):
+        files = sorted(file for file in look.files if file.startswith("/") and file.endswith((*IMAGES, ".iso")) and file not in ISOS)
+        return [files[int(chance.random() * len(files))]] if files else None
+
+    def judge(self, world, model, before, after):
+        if self.given[0] in after.files and world.shape not in WITH_LUN:
+            self.wrong("effect", "the file is still there")
 
 
 # ---------------------------------------------------------------- volumes

@@ -503,6 +503,17 @@ class NodeIsCut(NodeDies):
             world.do("join", self.args["node"])
 
 
+class PowerOn(NodeDies):
+    command, weight, is_alone = "node power-on", 0.4, True
+
+    def do(self, world, before, with_plan):
+        super().do(world, before, with_plan)
+        if self.meanwhile and self.has_device(before) and before.cluster["level"] >= 3:
+            self.answer = world.ctl("node", "power-on", self.args["node"])
+            if self.answer.status or not world.lab.is_on(self.args["node"]):
+                self.wrong("effect", "the node is not on")
+
+
 class Rekey(NodeDies):
     """A node dies in one of its steps, or right after it. A peer would need the new token, so these labs have none."""
     command, weight, is_alone, cluster, shapes = "cluster rekey", 1, True, {"settings"}, {"plain", "slow", "nfs", *WITH_LUN}

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands that change the settings and the hardware of VMs."""
+import json
 import xml.etree.ElementTree as xml
 from random import Random
 
@@ -315,3 +316,60 @@ class NicRemove(Hardware):
 
     def effect(self, before, after):
         return {"nics": [mac for mac in before.vm(self.vm)["nics"] if mac != self.given[0]]}
+
+
+class Apply(Hardware):
+    """Several changes in one. A node that does not exist must keep all of them from happening."""
+    command, weight, changes = "vm apply", 7, {"priority", "disks", "places", "nics", "vlans", "cd", "vcpus"}
+    from_advice = DiskAdd.from_advice
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        spec = {"priority": chance.choice(["high", "medium", "low"])}
+        if chance.random() < 0.6:
+            spec["disks"] = [{"target": target} for target in vm["disks"] if target == "vda" or chance.random() < 0.7]
+            spec["disks"] += maybe(chance, 0.7 * (len(vm["disks"]) < 4),
+                                   {"target": target_of(number), "volume": chance.choice(volumes_for(vm["name"]))})
+        if chance.random() < 0.4:
+            spec["nics"] = [{"mac": mac} for mac in vm["nics"][1:]]
+            spec["nics"] += maybe(chance, 0.7, {"mac": f"52:54:00:77:{number >> 8 & 255:02x}:{number & 255:02x}", "bridge": BRIDGE})
+        spec.update(maybe(chance, 0.3, ("cd", chance.choice([None, *ISOS]))))
+        spec.update(maybe(chance, 0.2, ("vcpus_max", chance.choice([2, 3]))))
+        spec.update(maybe(chance, 0.15, ("rules", {"prefer": ["nowhere"]})))
+        return {"spec": spec, "words": ["-"]}
+
+    def words(self, world, before):
+        self.mib = max(2, world.step_mib)
+        self.new_disks = [disk for disk in self.args["spec"].get("disks", []) if "volume" in disk]
+        for disk in self.new_disks:
+            disk["size_mib"] = self.mib
+        return super().words(world, before)
+
+    def how(self):
+        return {"secret": json.dumps({"spec": self.args["spec"]})}
+
+    @property
+    def in_parts(self):
+        return "not yet in the wanted state" in self.answer.text
+
+    def effect(self, before, after):
+        spec = self.args["spec"]
+        values, lists = {"priority": "priority", "cd": "cd", "vcpus_max": "vcpus"}, {"disks": "target", "nics": "mac"}
+        return {fact: spec[field] or "" for field, fact in values.items() if field in spec} \
+            | {field: sorted(one[key] for one in spec[field]) for field, key in lists.items() if field in spec}
+
+    def judge(self, world, model, before, after):
+        if "rules" in self.args["spec"]:
+            self.wrong("effect", "it prefers a node that does not exist")
+        for change in self.answer.data["changes"] if self.live(after) else []:
+            field, _, device = change["field"].partition(".")
+            has = {"disks": self.live(after).slots, "nics": self.live(after).macs}.get(field)
+            if has is not None and change["when"] == "now" and (device in has) != bool(change["to"]):
+                self.wrong("effect", f"the guest has not got the change of {device}")
+        again = world.ctl("vm", "apply", *self.words(world, before), "--plan", site=self.site(world), **self.how())
+        if again.status == 0 and again.data["changed"]:
+            self.wrong("effect", f"a repeat would change {again.data['changes']}")
+
+    def learn(self, model, before, after):
+        for disk in self.new_disks:
+            model.add(before.key(self.vm), disk["target"], self.mib)

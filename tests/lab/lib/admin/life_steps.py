@@ -146,7 +146,7 @@ class Import(Add):
 
 class Clone(Creating):
     command, weight, in_parts = "vm clone", 8, True
-    suits = staticmethod(is_off)
+    suits = staticmethod(lambda vm: is_off(vm) or vm["state"] in ("running", "paused"))
 
     @classmethod
     def draw(cls, chance, look, number):
@@ -320,11 +320,17 @@ class Migrate(Step):
         if with_plan and self.args["to"] and not self.has("--with-disks"):
             answer = world.ctl("why-not", bare(self.vm), self.args["to"], site=self.site(world))
             self.why_not = answer.data if answer.status in (0, 1) and "ok" in (answer.data or {}) else None
+        loads = with_plan and self.loads(world)
         super().do(world, before, with_plan)
+        self.has_same_loads = with_plan and self.loads(world) == loads
+
+    def loads(self, world):
+        return [node["load"] for node in world.ctl("node", "list", site=self.site(world), quiet=True).data or [] if "load" in node]
 
     def effect(self, before, after):
-        """The cluster's own choice follows the nodes' load, which may be reported anew after the plan."""
-        return {"node": self.args["to"]} if self.args["to"] else {}
+        """The cluster's own choice is that of its plan, unless a node has reported another load since."""
+        node = self.args["to"] or (self.plan and self.plan.status == 0 and self.has_same_loads and self.plan.data.get("node"))
+        return {"node": node} if node else {}
 
     def judge(self, world, model, before, after):
         was, now = before.vm(self.vm), after.vm(self.vm)

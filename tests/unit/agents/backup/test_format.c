@@ -355,7 +355,7 @@ static void test_encrypted(void)
 	scene_end(&scene);
 }
 
-/* Somebody who can write to the store must not get the next backup in the clear. */
+/* The next backup stays encrypted even if somebody has forged an image in the store. */
 static void test_forged_inner_image(void)
 {
 	struct scene scene;

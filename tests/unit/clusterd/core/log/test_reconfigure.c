@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/vm/revision.h"
 #include "messages/vm.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/apply_fixture.h"
@@ -19,13 +20,14 @@ struct wish {
 	const char *disk;		/* its source */
 	unsigned memory_mib;
 	uint64_t digest;
+	Wire__VmAlso *also;		/* the change is one of vm apply, with a second step */
 };
 
 static int change(struct fixture *fixture, const struct wish *wish)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VmChange body = WIRE__VM_CHANGE__INIT;
-	Wire__DomChange how = WIRE__DOM_CHANGE__INIT;
+	Wire__DomChange how = WIRE__DOM_CHANGE__INIT, *later = &how;
 	Wire__Essence essence = WIRE__ESSENCE__INIT;
 	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
 
@@ -42,6 +44,10 @@ static int change(struct fixture *fixture, const struct wish *wish)
 	body.how = wish->running ? &how : NULL;
 	body.waits = wish->waits;
 	body.text = (char *)"has the disk vdb";
+	body.at_once = wish->also != NULL;
+	body.later = &later;
+	body.n_later = wish->also && wish->running;
+	command.also = wish->also;
 	command.body_case = WIRE__COMMAND__BODY_VM_CHANGE;
 	command.vm_change = &body;
 	return fixture_apply(fixture, 1, 101, &command);
@@ -475,9 +481,81 @@ static void test_room(void)
 	world_free(world);
 }
 
+/* ---------------------------------------------------------------- together with settings */
+
+static int change_all(struct fixture *fixture, const char *priority, uint64_t revision,
+		      bool restarts)
+{
+	Wire__VmAlso__Settings entry = WIRE__VM_ALSO__SETTINGS__INIT, *entries = &entry;
+	Wire__Param param = WIRE__PARAM__INIT, *params = &param;
+	Wire__VmAlso also = WIRE__VM_ALSO__INIT;
+	Wire__VmWant want = WIRE__VM_WANT__INIT;
+	Wire__VmSet set = WIRE__VM_SET__INIT;
+
+	param.key = (char *)"priority";
+	param.value = (char *)priority;
+	set.name = want.name = (char *)"a";
+	set.changes = &params;
+	set.n_changes = also.n_settings = 1;
+	entry.set = &set;
+	entry.revision = revision;
+	want.wanted = WIRE__VM__WANTED__RUNNING;
+	also.settings = &entries;
+	also.want = restarts ? &want : NULL;
+	also.restarts = restarts;
+	return change(fixture, &(struct wish){ !restarts, restarts, "/v/b.raw", .also = &also });
+}
+
+static void test_all_or_nothing(void)
+{
+	struct fixture *fixture = fixture_new();
+	uint64_t revision = vm_revision(fixture_vm(fixture));
+
+	CU_ASSERT_EQUAL(change_all(fixture, "urgent", revision, false),
+			WIRE__VERDICT__CODE__INVALID);
+	CU_ASSERT_EQUAL(change_all(fixture, "high", revision + 1, false), STALE);
+	CU_ASSERT_EQUAL(vm_revision(fixture_vm(fixture)), revision);
+	CU_ASSERT_PTR_NULL(fixture_vm(fixture)->change);
+	CU_ASSERT_FALSE(fixture_has_event(fixture, "has the disk vdb"));
+
+	CU_ASSERT_EQUAL(change_all(fixture, "high", revision, true), 0);
+	CU_ASSERT_STRING_EQUAL(fixture_vm(fixture)->xml, "<domain>new</domain>");
+	CU_ASSERT_EQUAL(fixture_vm(fixture)->priority, WIRE__VM__PRIORITY__HIGH);
+	CU_ASSERT_EQUAL(fixture_vm(fixture)->phase, WIRE__VM__PHASE__STOPPING);
+	CU_ASSERT_EQUAL(fixture_vm(fixture)->wanted, WIRE__VM__WANTED__RUNNING);
+	fixture_free(fixture);
+}
+
+static void test_catch_up(void)
+{
+	for (int fails = 0; fails <= 1; fails++) {
+		struct fixture *fixture = fixture_new();
+		Wire__VmReport__What first = fails ? SAYS(ACTION_FAILED) : SAYS(ACTION_DONE);
+		uint64_t op;
+
+		CU_ASSERT_EQUAL(change_all(fixture, "high", 0, false), 0);
+		op = fixture_vm(fixture)->op;
+		CU_ASSERT(fixture_vm(fixture)->pending_restart);
+		CU_ASSERT_EQUAL(report(fixture, first, op, 0), 0);
+		/* A repeat of that report must not count for the second step. */
+		CU_ASSERT_EQUAL(report(fixture, first, op, 0), STALE);
+		CU_ASSERT_EQUAL(report(fixture, SAYS(ACTION_DONE), fixture_vm(fixture)->action_op,
+				       1212),
+				0);
+		CU_ASSERT_FALSE(fixture_vm(fixture)->pending_restart);
+		CU_ASSERT_EQUAL(fixture_vm(fixture)->behind, fails);
+		CU_ASSERT_EQUAL(operation(fixture, op)->outcome,
+				fails ? WIRE__OPERATION__OUTCOME__FAILED
+				      : WIRE__OPERATION__OUTCOME__DONE);
+		fixture_free(fixture);
+	}
+}
+
 UNIT_MAIN("clusterd/core/log/reconfigure", { "done", test_done }, { "failed", test_failed },
 	  { "failed_again", test_failed_again },
 	  { "may have", test_may_have }, { "cut short", test_cut_short }, { "busy", test_busy },
 	  { "stale", test_stale }, { "waiting", test_waiting }, { "one writer", test_one_writer },
 	  { "other disks", test_other_disks }, { "story", test_story },
-	  { "deaths", test_deaths }, { "node dies", test_node_dies }, { "room", test_room })
+	  { "deaths", test_deaths }, { "node dies", test_node_dies }, { "room", test_room },
+	  { "all-or-nothing", test_all_or_nothing },
+	  { "catch-up", test_catch_up })

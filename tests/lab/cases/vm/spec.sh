@@ -1,0 +1,104 @@
+# shellcheck shell=bash disable=SC2154
+# a VM is created, cloned and changed by its spec, and a refusal changes nothing
+# SPDX-License-Identifier: GPL-2.0-or-later
+# set: more
+# lab: fresh -n 1
+# limit: 600
+. "$lab_home/lib/spec.sh"
+. "$lab_home/lib/backups.sh"
+add_bridges
+add_vault
+name=typed
+mkdir "$lab_dir/shared/images" "$lab_dir/shared/iso"
+qemu-img create -q -f qcow2 "$lab_dir/shared/images/base.img" 4M
+qemu-io -c 'write -P 7 1M 1M' "$lab_dir/shared/images/base.img" >/dev/null
+genisoimage -quiet -o "$lab_dir/shared/iso/setup.iso" "$lab_home/lib/spec.sh"
+whole='"power": "stopped", "memory_mib": 64, "vcpus": 1, "vcpus_max": 2, "firmware": "bios",
+	"disks": [{"volume": "shared", "image": "shared:images/base.img", "size_mib": 8, "format": "raw"},
+		{"volume": "shared", "size_mib": 4, "format": "qcow2", "iops": 500}],
+	"nics": [{"bridge": "br7", "rate_kbit": 100001}, {"bridge": "br6", "link": false}, {"bridge": "br6", "model": "e1000e"}],
+	"cd": "shared:iso/setup.iso", "boot": ["cdrom", "disk"], "tags": ["web", "a"], "notes": "<b>", "drain": "stop",
+	"cloud_init": {"ip": "192.0.2.9/24", "dns": ["192.0.2.1"], "user_data": "#cloud-config\npassword: hush\n"},
+	"rules": {"apart": ["db"], "prefer": ["n1"]}, "backup": {"schedule": "sun 03:00", "keep": {"daily": 3}, "skip": ["vdb"]}'
+
+note "a new VM"
+refused 3 'to create it' apply '"vcpus": 2'
+refused 3 'n9' apply "${whole/n1/n9}"
+refused 1 'is needed' apply '"disks": [{"volume": "shared", "size_mib": 2000000000}]' --plan
+has "the plan" 'typed would be created; typed would start on n1' "$(apply "${whole/stopped/running}" --plan 2>&1)"
+equal "the files before" "" "$(files)"
+done_ no_vm
+done_ apply "$whole"
+equal "the files" "cloud-init.iso vda.raw vdb.qcow2" "$(files)"
+done_ qemu-io -f raw -c 'read -P 7 1M 1M' "$lab_dir/shared/$name/vda.raw"
+equal "the seed's label" cidata "$(blkid -o value -s LABEL "$lab_dir/shared/$name/cloud-init.iso")"
+equal "the record" "stop 3d vdb db" "$(vm_of $name '" ".join([d["drain"], d["backup"]["keep"], d["backup"]["skip"], d["apart"]])')"
+equal "the cards" "br7 br6 br6" "$(spec '" ".join(n["bridge"] for n in d["spec"]["nics"])')"
+equal "the secret" "192.0.2.9/24 HIDDEN-BY-CLUSTERD" "$(spec '"%(ip)s %(user_data)s" % d["spec"]["cloud_init"]')"
+equal "a repeat" "" "$(changes "$whole")"
+reads_back
+
+note "all or nothing"
+more='"memory_mib": 96, "tags": [], "disks": [{"size_mib": 16}, {}, {"volume": "shared", "size_mib": 4}]'
+changes_nothing 3 'no VM nobody' "$more"', "rules": {"after": ["nobody"]}'
+changes_nothing 1 'spec.ha must be true or false' '"ha": "yes"'
+changes_nothing 1 'cannot shrink' '"disks": [{"size_mib": 2}, {}]'
+changes_nothing 1 'unclear which one' '"disks": [{"size_mib": 8}]' --delete-disks
+changes_nothing 1 'must stay bios' '"firmware": "uefi"'
+changes_nothing 1 'give it again' '"cloud_init": {"hostname": "other"}'
+changes_nothing 1 'already exists' "$more" --create-only
+old=$(etag)
+done_ ctl vm set $name priority=high
+changes_nothing 1 'has changed since' "$more" --if-match "$old"
+equal "the changes" "memory_mib:now disks.vda.size_mib:now disks.vdd:now tags:now" "$(changes "$more" --if-match "$(etag)")"
+equal "the grown disk" $((16 << 20)) "$(stat -c %s "$lab_dir/shared/$name/vda.raw")"
+equal "a new secret" cloud_init:now "$(changes '"cloud_init": {"user_data": "#!/bin/sh"}' --delete-disks)"
+
+note "data is deleted only on request"
+has "the answer" 'is kept: .*vdd' "$(apply '"disks": [{"target": "vda"}, {"target": "vdb"}]' 2>&1)"
+done_ apply '"disks": [{"target": "vda"}], "nics": [], "backup": {"skip": []}' --delete-disks
+equal "the files" "cloud-init-2.iso vda.raw vdd.qcow2" "$(files)"
+
+note "a snapshot does not change the spec, and a lost file is told"
+old=$(etag)
+done_ ctl vm snapshot add $name one
+equal "the ETag" "$old" "$(etag)"
+changes_nothing 1 snapshot '"disks": []' --delete-disks
+done_ ctl vm snapshot remove $name one --yes
+mv "$lab_dir/shared/$name/vda.raw" "$scratch"
+equal "the problem" "No such file or directory" "$(spec 'd["status"]["disks"][0]["problem"]')"
+reads_back
+changes_nothing 1 'cannot be read on this node' '"disks": [{"size_mib": 32}]'
+mv "$scratch/vda.raw" "$lab_dir/shared/$name"
+
+note "a clone gets its spec before it starts"
+done_ apply '"template": true'
+name=child
+child='"vcpus": 2, "disks": [{"size_mib": 32}, {"volume": "shared", "size_mib": 4}], "cloud_init": {"user": "admin"}'
+refused 3 n9 apply "$child"', "rules": {"owners": ["n9"]}' --clone-of typed --linked
+done_ apply "$child" --clone-of typed --linked --plan
+equal "the files before" "" "$(files)"
+done_ apply "$child" --clone-of typed --linked
+done_ runs $name
+equal "the clone" "32 high sun 03:00 []" "$(spec '"%s %s %s %s" % ((s := d["spec"])["disks"][0]["size_mib"], s["priority"],
+	s["backup"]["schedule"], s["rules"]["apart"])')"
+equal "a repeat" "" "$(changes "$child" --clone-of typed --linked)"
+name=typed
+apply '"disks": []' --delete-disks || true
+[[ -e $lab_dir/shared/typed/vda.raw ]] || fail "the base of a linked clone was deleted"
+
+note "a rule changes all its VMs, or none"
+rules() { ctl rule list --json | field '" ".join("%(kind)s:%(label)s:%(holds)s:" % r + ",".join(r["vms"]) for r in d)'; }
+name=third
+done_ apply '"disks": [], "memory_mib": 64, "tpm": true'
+done_ ctl rule set spread db child third
+done_ ctl rule set apart db typed child
+refused 1 'apart' ctl rule set together pair typed child
+equal "the rules" "apart:db:True:typed,child spread:db:False:child,third" "$(rules)"
+done_ ctl rule remove spread db
+refused 3 'there is no rule' ctl rule remove spread db
+for name in child third; do
+	done_ ctl vm stop $name --force
+	done_ ctl vm remove $name --with-disks --yes
+	equal "what is left of $name" "" "$(files)"
+done
