@@ -3,7 +3,7 @@
 import os
 
 from .step import IMAGES, LIFE, Step, maybe
-from .world import ISOS, MACHINES, NODES, PASSPHRASE, SHAPES, WITH_LUN
+from .world import ISOS, MACHINES, NODES, PASSPHRASE, REFERENCE, SHAPES, WITH_LUN
 
 
 class ForCluster(Step):
@@ -546,7 +546,8 @@ class ImageRemove(ForCluster):
 
     @classmethod
     def options(cls, chance, look):
-        files = sorted(file for file in look.files if file.startswith("/") and file.endswith((*IMAGES, ".iso")) and file not in ISOS)
+        files = sorted(file for file in look.files if file.startswith("/") and file.endswith((*IMAGES, ".iso"))
+                       and file not in (*ISOS, REFERENCE))
         return [files[int(chance.random() * len(files))]] if files else None
 
     def judge(self, world, model, before, after):

@@ -504,14 +504,18 @@ class NodeIsCut(NodeDies):
 
 
 class PowerOn(NodeDies):
-    command, weight, is_alone = "node power-on", 0.4, True
+    command, weight, is_alone, shapes = "node power-on", 0.4, True, {"plain", "slow", "vault", "sites"}
 
     def do(self, world, before, with_plan):
         super().do(world, before, with_plan)
         if self.meanwhile and self.has_device(before) and before.cluster["level"] >= 3:
-            self.answer = world.ctl("node", "power-on", self.args["node"])
-            if self.answer.status or not world.lab.is_on(self.args["node"]):
-                self.wrong("effect", "the node is not on")
+            node = self.args["node"]
+            self.answer = world.ctl("node", "power-on", node)
+            if self.answer.status:
+                self.wrong("effect", "nothing was in its way")
+            world.wait_for(f"{node} has booted", lambda: world.lab.is_on(node) and quietly(
+                lambda: world.near.execute(node, "corosync-cmapctl", "-g", "runtime.votequorum.this_node_id").returncode == 0))
+            world.near.finish_boot(node)
 
 
 class Rekey(NodeDies):

@@ -343,10 +343,14 @@ class Apply(Hardware):
         self.new_disks = [disk for disk in self.args["spec"].get("disks", []) if "volume" in disk]
         for disk in self.new_disks:
             disk["size_mib"] = self.mib
+        self.sent = dict(self.args["spec"])
+        if "disks" in self.sent and before.record(self.vm):
+            self.sent["disks"] = self.sent["disks"] + [{"target": disk["target"]} for disk in before.record(self.vm)["essence"]["disks"]
+                                                       if disk["readonly"] and not disk["cdrom"] and "cloud-init" not in disk["source"]]
         return super().words(world, before)
 
     def how(self):
-        return {"secret": json.dumps({"spec": self.args["spec"]})}
+        return {"secret": json.dumps({"spec": self.sent})}
 
     @property
     def in_parts(self):

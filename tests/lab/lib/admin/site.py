@@ -95,6 +95,9 @@ class Site:
 
     def boot(self, node):
         self.lab.run("start", node)
+        self.finish_boot(node)
+
+    def finish_boot(self, node):
         self.prepare(node)
         self.lab.run("service", node, "start", "clusterd")
 

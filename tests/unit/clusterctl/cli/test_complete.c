@@ -50,11 +50,10 @@ static void test_offers(void)
 	static const struct {
 		const char *line, *offers;
 	} cases[] = {
-		{ "",
-		  "status events report operation vm node volume fence disarm arm incident peer "
-		  "replica survives headroom balance consolidate "
-		  "plan why why-not cpu create token join "
-		  "validate cluster maintain notify metrics relay key settings help" },
+		{ "", "status events report operation vm node volume image fence disarm arm "
+		      "incident peer replica survives headroom balance rule consolidate plan why "
+		      "why-not cpu create token join validate cluster maintain notify metrics "
+		      "relay key settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "guests all system" },
 		{ "validate|guests|", "status stop" },
@@ -73,8 +72,8 @@ static void test_offers(void)
 		{ "vm|snapshot|add|web1|", "" },
 		{ "vm|stop|t", "tag=" },
 		{ "vm|list|state=s", "state=stopped state=saved" },
-		{ "vm|set|web1|m",
-		  "memory= managed= max_cpu_wait= max_memory_wait= migration_timeout=" },
+		{ "vm|set|web1|m", "memory= managed= max_cpu_wait= max_memory_wait= "
+				   "migration_timeout=" },
 		{ "vm|add|f|--set|me", "" },
 		{ "vm|nic|add|web1|", "bridge= network= vlan= link= rate= queues= mtu=" },
 		{ "--json|vm|show|d", "db1" },
@@ -82,9 +81,9 @@ static void test_offers(void)
 		{ "--socket=/x|vm|show|d", "db1" },
 		{ "vm|migrate|web1|", "n1 n2" },
 		{ "vm|migrate|--live|web1|", "n1 n2" },
-		{ "vm|migrate|web1|--",
-		  "--live --quick --with-disks --plan --wait --no-wait --timeout --json --socket "
-		  "--help --version" },
+		{ "vm|migrate|web1|--", "--live --quick --with-disks --plan --wait --no-wait "
+					"--timeout --json --socket "
+					"--help --version" },
 		{ "vm|stop|--f", "--force" },
 		{ "vm|list|--no", "" },
 		{ "vm|set|web1|p", "priority= protect_network= prefer= postcopy_if_needed=" },

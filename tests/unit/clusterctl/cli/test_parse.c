@@ -184,7 +184,7 @@ static void test_bad(void)
 		  "did you mean 'operation show', 'vm show', 'node show', 'volume show', 'incident "
 		  "show', …?\n" },
 		{ "list", "did you mean 'operation list', 'vm list', 'node list', 'volume list', "
-			  "'fence list', …?\n" },
+			  "'image list', …?\n" },
 		{ "node maintenance n1",
 		  "unknown command 'node maintenance'; did you mean 'node drain NAME'?\n"
 		  "It moves all VMs off the node." },

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/revision.h"
 #include "messages/vm.h"
 #include "tests/trace/world_private.h"
@@ -483,6 +485,20 @@ static void test_room(void)
 
 /* ---------------------------------------------------------------- together with settings */
 
+static struct fixture *fixture_with_vm_apply(void)
+{
+	struct fixture *fixture = fixture_new();
+	Wire__Cluster *cluster = record_copy(&state_cluster(fixture->state)->base);
+	struct update update;
+
+	update_init(&update);
+	cluster->feature_level = FEATURE_VM_APPLY;
+	state_put(fixture->state, WIRE__TABLE__TABLE_CLUSTER, cluster->id, &cluster->base, &update);
+	update_reset(&update);
+	record_free(cluster);
+	return fixture;
+}
+
 static int change_all(struct fixture *fixture, const char *priority, uint64_t revision,
 		      bool restarts)
 {
@@ -508,7 +524,7 @@ static int change_all(struct fixture *fixture, const char *priority, uint64_t re
 
 static void test_all_or_nothing(void)
 {
-	struct fixture *fixture = fixture_new();
+	struct fixture *fixture = fixture_with_vm_apply();
 	uint64_t revision = vm_revision(fixture_vm(fixture));
 
 	CU_ASSERT_EQUAL(change_all(fixture, "urgent", revision, false),
@@ -529,7 +545,7 @@ static void test_all_or_nothing(void)
 static void test_catch_up(void)
 {
 	for (int fails = 0; fails <= 1; fails++) {
-		struct fixture *fixture = fixture_new();
+		struct fixture *fixture = fixture_with_vm_apply();
 		Wire__VmReport__What first = fails ? SAYS(ACTION_FAILED) : SAYS(ACTION_DONE);
 		uint64_t op;
 
