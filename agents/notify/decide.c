@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "agents/notify/failover.h"
+#include "agents/notify/item_facts.h"
 #include "agents/notify/message.h"
 #include "api/json_field.h"
 #include "base/buf.h"
@@ -36,6 +37,8 @@ struct track {
 		const json_t *told, *incident;
 		bool listed, there, critical; /* listed: also if it is expected or explained */
 		uint32_t subjects;
+		json_t *names; /* of the subjects, as far as the problems list them */
+		json_int_t count;
 		struct buf text;
 	} now;
 };
@@ -73,6 +76,19 @@ static bool lasts(const struct round *round, uint64_t since_ms, uint64_t ms)
 	return since_ms && round->in->now_ms - since_ms >= ms;
 }
 
+static void add_details(json_t *item, const struct sighting *now)
+{
+	json_auto_t *details = NULL;
+
+	if (now->incident) {
+		details = failover_details(now->incident);
+		item_facts_store(item, details, "vms");
+	} else if (now->there) {
+		details = json_pack("{s:I,s:O}", "count", now->count, "subjects", now->names);
+		item_facts_store(item, details, "subjects");
+	}
+}
+
 static void add_item(struct round *round, const struct track *track, const char *what,
 		     bool critical, const char *text, size_t room)
 {
@@ -89,6 +105,8 @@ static void add_item(struct round *round, const struct track *track, const char 
 	item = message_item(what, track->key, critical, text, since_ms);
 	json_object_set_new(item, "subjects", json_integer(track->now.subjects));
 	json_object_set_new(item, "incident", json_integer(field_number(incident, "id")));
+	if (field_true(round->in->outbox, "takes_details"))
+		add_details(item, &track->now);
 	json_array_append_new(round->items, item);
 }
 
@@ -163,6 +181,9 @@ static void see_problem(struct round *round, const json_t *problem)
 		return;
 	now->there = true;
 	now->critical |= field_is(problem, "severity", "critical");
+	now->count += field_number(problem, "count");
+	now->names = now->names ?: json_array();
+	json_array_extend(now->names, json_object_get(problem, "subjects"));
 	/* A sum, so that it stays the same when subjects are grouped by other reasons. */
 	now->subjects += (uint32_t)field_number(problem, "count");
 	json_array_foreach(json_object_get(problem, "subjects"), i, name)
@@ -296,6 +317,7 @@ static void end_look(struct decide_memory *memory)
 		bool needed = track.now.listed || track.now.told || track.messages;
 
 		buf_free(&track.now.text);
+		json_decref(track.now.names);
 		track.now = (struct sighting){ 0 };
 		if (needed)
 			memory->tracks[kept++] = track;

@@ -71,7 +71,7 @@ static char *by_mail(const struct delivery *delivery)
 static char *by_program(const struct delivery *delivery)
 {
 	const json_t *message = delivery->message;
-	_cleanup_(freep) char *input = format_webhook(message, "json", 0);
+	_cleanup_(freep) char *input = format_program(message, RUN_INPUT_MAX);
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	struct stat file;
 
@@ -110,25 +110,40 @@ static void add_option(struct buf *config, const char *name, const char *prefix,
 	buf_append_str(config, "\"\n");
 }
 
-/* The body goes by a file in memory, as stdin has the configuration. */
-static int add_body(struct buf *config, const struct delivery *delivery, int file)
+static bool add_signature(struct buf *config, const char *key, const char *body)
+{
+	_cleanup_(freep) char *signature =
+		format_signature(key, strcspn(key, "\r\n"), body, (json_int_t)clock_wall_ms());
+
+	add_option(config, "header", "X-Clusterd-Signature: ", signature ?: "");
+	return signature;
+}
+
+/* The body goes by a file in memory, as stdin has the configuration. Returns a problem or NULL. */
+static char *add_body(struct buf *config, const struct delivery *delivery, int file)
 {
 	const char *format = param_of(delivery, "format");
 	const json_t *message = delivery->message;
 	_cleanup_(freep) char *body = format_webhook(message, format, (json_int_t)clock_wall_ms());
 	_cleanup_(freep) char *title = format_header(field_text(message, "title"), " ");
 	bool is_text = strcmp(format, "text") == 0;
+	const char *key = secret_from(delivery->secret, "sign=");
 
+	if (*key && !add_signature(config, key, body))
+		return mem_strdup("the message cannot be signed: GnuTLS refuses HMAC-SHA256");
 	add_option(config, "header", "Content-Type: ",
 		   is_text ? "text/plain; charset=utf-8" : "application/json");
 	add_option(config, "header", "X-Clusterd-Id: ", field_text(message, "id"));
 	if (is_text) {
 		add_option(config, "header", "X-Title: ", title);
+		add_option(config, "header", "X-Click: ", field_text(message, "url"));
 		add_option(config, "header", "X-Priority: ",
 			   field_is(message, "severity", "critical") ? "5" : "3");
 	}
 	buf_printf(config, "data-binary = \"@/proc/%d/fd/%d\"\n", getpid(), file);
-	return dprintf(file, "%s", body);
+	if (dprintf(file, "%s", body) < 0)
+		return mem_printf("the message cannot be buffered in memory: %s", strerror(errno));
+	return NULL;
 }
 
 /* The words of curl and of the server may quote the URL, so only their numbers are used. */
@@ -161,9 +176,11 @@ static char *by_curl(const struct delivery *delivery, int body)
 	const char *url = secret_from(delivery->secret, "url=");
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	_cleanup_(buf_free) struct buf config = { 0 };
+	bool has_body = field_is(delivery->channel, "kind", "webhook");
+	char *problem = has_body ? add_body(&config, delivery, body) : NULL;
 
-	if (field_is(delivery->channel, "kind", "webhook") && add_body(&config, delivery, body) < 0)
-		return mem_printf("the message cannot be buffered in memory: %s", strerror(errno));
+	if (problem)
+		return problem;
 	add_option(&config, "url", "", *url ? url : param_of(delivery, "url"));
 	add_option(&config, "cacert", "", param_of(delivery, "ca"));
 	add_option(&config, "user", "", secret_from(delivery->secret, "user="));

@@ -66,6 +66,31 @@ bool failover_has_vm(const json_t *incident, const char *name)
 	return field_number(incident, "vms_more") > 0;
 }
 
+json_t *failover_details(const json_t *incident)
+{
+	struct toll toll = toll_of(incident);
+	json_t *vms = json_array();
+	const json_t *vm;
+	size_t i;
+
+	json_array_foreach(json_object_get(incident, "vms"), i, vm) {
+		json_t *row = json_pack("{s:s,s:s,s:I}", "name", field_text(vm, "name"), "node",
+					field_text(vm, "node_name"), "up_ms",
+					field_number(vm, "up_ms"));
+
+		/* The list may be cut, and the VMs that still wait matter most. */
+		if (vm_waits(incident, vm))
+			json_array_insert(vms, 0, row);
+		else if (field_number(vm, "up_ms"))
+			json_array_append(vms, row);
+		json_decref(row);
+	}
+	return json_pack("{s:s,s:s,s:i,s:i,s:I,s:I,s:o}", "node", field_text(incident, "name"),
+			 "kind", field_text(incident, "kind"), "restarted", toll.restarted,
+			 "waiting", toll.waiting, "uncounted", field_number(incident, "vms_more"),
+			 "last_ms", toll.last_ms, "vms", vms);
+}
+
 static void name_vms(struct buf *out, const json_t *incident, bool waiting)
 {
 	char took[TEXT_QUANTITY_SIZE];

@@ -13,5 +13,7 @@ bool failover_is_done(const json_t *incident);
 bool failover_has_vm(const json_t *incident, const char *name);
 /* The report, with its gist in the first line. The caller frees it. */
 char *failover_report(const json_t *incident);
+/* The facts of the report as a new object, for programs. */
+json_t *failover_details(const json_t *incident);
 
 #endif

@@ -2,6 +2,7 @@
 #include "agents/notify/format.h"
 
 #include <ctype.h>
+#include <gnutls/crypto.h>
 #include <time.h>
 
 #include "agents/notify/message.h"
@@ -13,6 +14,7 @@
 enum {
 	WORD_MAX = 50, MAIL_LINE_MAX = 72, /* so that no encoded line is longer than 76 */
 	NTFY_MAX = 4000,		   /* it makes an attachment of more than 4096 bytes */
+	SHA256_SIZE = 32,
 	EVENT_S = 15 * 60,
 	FOREVER_S = 10 * 365 * 86400,
 	SKEW_S = 60, /* Alertmanager ignores an earlier end that lies ahead of its own clock */
@@ -90,8 +92,9 @@ char *format_mail(const json_t *message, const json_t *params)
 
 static json_t *for_slack(const json_t *message)
 {
-	_cleanup_(freep) char *text = mem_printf("[%s] %s", field_text(message, "cluster"),
-						 field_text(message, "message"));
+	_cleanup_(freep) char *text = mem_printf("[%s] %s%s", field_text(message, "cluster"),
+						 field_text(message, "message"),
+						 field_text(message, "url"));
 	_cleanup_(buf_free) struct buf out = { 0 };
 
 	for (const char *at = text; *at; at++)
@@ -108,7 +111,7 @@ static json_t *alert_of(const json_t *message, const json_t *item, bool critical
 	json_int_t start_s = field_number(item, "since_ms") / 1000;
 	const char *key = field_text(item, "key");
 
-	return json_pack("{s:{s:s,s:s,s:s,s:s,s:s},s:{s:s},s:o,s:o}", "labels", "alertname",
+	return json_pack("{s:{s:s,s:s,s:s,s:s,s:s},s:{s:s},s:s,s:o,s:o}", "labels", "alertname",
 			 field_is(item, "what", "test")	     ? "ClusterdTest"
 			 : strncmp(key, "incident ", 9) == 0 ? "ClusterdFailover"
 							     : "ClusterdProblem",
@@ -116,6 +119,7 @@ static json_t *alert_of(const json_t *message, const json_t *item, bool critical
 			 "uuid", field_text(message, "uuid"), "key", key,
 			 "severity", critical ? "critical" : "warning",
 			 "annotations", "summary", field_text(item, "text"),
+			 "generatorURL", field_text(item, "url"),
 			 "startsAt", utc_text(start_s < end_s ? start_s : end_s, false),
 			 "endsAt", utc_text(end_s, false));
 }
@@ -139,6 +143,33 @@ static json_t *for_alertmanager(const json_t *message, json_int_t now_s)
 					      alert_of(message, item, !critical, now_s - SKEW_S));
 	}
 	return alerts;
+}
+
+char *format_signature(const char *key, size_t key_len, const char *body, json_int_t wall_ms)
+{
+	_cleanup_(freep) char *text = mem_printf("%lld.%s", wall_ms / 1000, body);
+	struct buf out = { 0 };
+	uint8_t sum[SHA256_SIZE];
+
+	if (gnutls_hmac_fast(GNUTLS_MAC_SHA256, key, key_len, text, strlen(text), sum) < 0)
+		return NULL;
+	buf_printf(&out, "t=%lld,sha256=", wall_ms / 1000);
+	for (size_t i = 0; i < sizeof(sum); i++)
+		buf_printf(&out, "%02x", sum[i]);
+	return buf_steal_str(&out);
+}
+
+char *format_program(const json_t *message, size_t max)
+{
+	json_auto_t *copy = json_deep_copy(message);
+	json_t *items = json_object_get(copy, "items");
+	size_t i = json_array_size(items);
+
+	while (i-- && json_dumpb(copy, NULL, 0, JSON_COMPACT) > max) {
+		json_object_del(json_array_get(items, i), "args");
+		json_object_del(json_array_get(items, i), "url");
+	}
+	return json_dumps(copy, JSON_COMPACT);
 }
 
 char *format_webhook(const json_t *message, const char *format, json_int_t wall_ms)

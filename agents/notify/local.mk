@@ -11,6 +11,8 @@ noinst_LIBRARIES += %D%/libnotify.a
 	%D%/failover.h \
 	%D%/format.c \
 	%D%/format.h \
+	%D%/item_facts.c \
+	%D%/item_facts.h \
 	%D%/job.c \
 	%D%/job.h \
 	%D%/lane.c \
@@ -23,7 +25,7 @@ noinst_LIBRARIES += %D%/libnotify.a
 pkglibexec_PROGRAMS += agents/clusterd-agent-notify
 agents_clusterd_agent_notify_SOURCES = %D%/main.c
 agents_clusterd_agent_notify_LDADD = %D%/libnotify.a lib/api/libapi.a lib/process/libprocess.a \
-	$(COMMON_LIBS) $(COMMON_EXT)
+	$(COMMON_LIBS) $(GNUTLS_LIBS) $(COMMON_EXT)
 
 EXTRA_DIST += %D%/README.md
 

@@ -3,6 +3,7 @@
 
 #include <time.h>
 
+#include "agents/notify/item_facts.h"
 #include "api/json_field.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
@@ -85,22 +86,25 @@ static json_t *compose(const json_t *outbox, const char *id, const json_t *notic
 
 	json_array_foreach(json_object_get(notice, "items"), i, item) {
 		const char *what = field_text(item, "what");
+		json_t *shown = message_item(*what ? what : "begins", field_text(item, "key"),
+					     field_true(item, "critical"), field_text(item, "text"),
+					     field_number(item, "since_ms"));
 
 		if (!worst || weight_of(item) > weight_of(worst))
-			worst = item;
+			worst = shown;
 		write_item(&text, item);
-		json_array_append_new(items, message_item(*what ? what : "begins",
-			field_text(item, "key"), field_true(item, "critical"),
-			field_text(item, "text"), field_number(item, "since_ms")));
+		item_facts_add(shown, item, outbox);
+		json_array_append_new(items, shown);
 	}
 	title = title_of(cluster, worst, json_array_size(items));
-	return json_pack("{s:s++,s:I,s:s,s:s,s:s,s:I,s:s,s:s,s:s,s:o}",
+	return json_pack("{s:s++,s:I,s:s,s:s,s:s,s:I,s:s,s:s,s:s,s:s,s:o}",
 			 "id", field_text(outbox, "uuid"), ".", id,
 			 "number", field_number(notice, "number"), "cluster", cluster,
 			 "uuid", field_text(outbox, "uuid"), "node", field_text(outbox, "node"),
 			 "time_ms", field_number(notice, "time_ms"),
 			 "severity", severities[weight_of(worst)], "title", title,
-			 "message", buf_str(&text), "items", items);
+			 "message", buf_str(&text), "url", field_text(worst, "url"),
+			 "items", items);
 }
 
 json_t *message_of_notice(const json_t *outbox, const json_t *notice)

@@ -39,7 +39,8 @@ static const struct cli_command commands[] = {
 		.help = "Adds a notification channel. A mail, webhook or program channel reports "
 			"problems and failovers. A heartbeat channel calls a URL every minute "
 			"while the cluster has quorum. Pass secrets as lines of the form url=URL, "
-			"token=TOKEN and user=NAME:PASSWORD.",
+			"token=TOKEN, user=NAME:PASSWORD and sign=KEY. With sign=, a webhook "
+			"signs its messages.",
 		.example = "  clusterctl notify add ops mail to=ops@example.org\n"
 			   "  clusterctl notify add chat webhook format=slack --secret-stdin",
 	},

@@ -9,6 +9,7 @@
 #include "clusterd/control/tally.h"
 #include "clusterd/control/usage_counters.h"
 #include "clusterd/core/outside/outside.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/runtime.h"
 #include "messages/cluster.h"
 #include "messages/history.h"
@@ -177,6 +178,7 @@ int read_outbox(struct read_request *reading, const struct view_source *source, 
 	const Wire__Cluster *cluster = state_cluster(source->state);
 	const Wire__Outbox *outbox = outside_outbox(source->state);
 	const struct core_standing *standing = &source->standing;
+	const Wire__Node *self = state_node(source->state, source->node);
 	uint64_t lower = (UINT64_C(1) << (source->node - 1)) - 1;
 	json_t *json;
 
@@ -186,6 +188,8 @@ int read_outbox(struct read_request *reading, const struct view_source *source, 
 	view_set_text(json, "cluster", cluster->name);
 	view_set_text(json, "uuid", cluster->uuid);
 	view_set_text(json, "node", standing->name);
+	view_set_text(json, "web", self ? self->web : "");
+	view_set_bool(json, "takes_details", feature_level(source->state) >= FEATURE_WEBHOOKS);
 	view_set_number(json, "node_id", source->node);
 	view_set_bool(json, "open", standing->open);
 	view_set_text(json, "why_not", standing->why_not);

@@ -57,6 +57,12 @@ static bool is_word(const char *text)
 	return *text && !strchr(text, ' ');
 }
 
+/* A short key could be guessed from one signed message. */
+static bool is_signing_key(const char *text)
+{
+	return is_word(text) && strlen(text) >= 16;
+}
+
 static bool is_login(const char *text)
 {
 	return strchr(text, ':');
@@ -77,6 +83,7 @@ static const struct channel_key {
 	{ "ca", KIND(WEBHOOK) | KIND(HEARTBEAT), PLAIN, is_path, "the absolute path of a file" },
 	{ "token", KIND(WEBHOOK) | KIND(HEARTBEAT), SECRET, is_word, "a single word" },
 	{ "user", KIND(WEBHOOK) | KIND(HEARTBEAT), SECRET, is_login, "NAME:PASSWORD" },
+	{ "sign", KIND(WEBHOOK), SECRET, is_signing_key, "one word of at least 16 characters" },
 	{ "name", KIND(PROGRAM), PLAIN | NEEDED, is_name,
 	  "the name of a program in " CLUSTERD_CONF_DIR "/notify.d" },
 };
@@ -164,6 +171,9 @@ static int check_all(struct command_builder *builder, const Wire__Channel *chann
 	json_object_foreach(secret, name, value)
 		if (check_key(builder, channel, SECRET, name, json_string_value(value)) < 0)
 			return -EINVAL;
+	/* A leader with an older version would send without a signature. */
+	if (json_object_get(secret, "sign") && command_need_feature(builder, FEATURE_WEBHOOKS))
+		return -EINVAL;
 	if (json_object_get(params, "url") &&
 	    (field_is(params, "format", "slack") || json_object_get(secret, "url")))
 		return REFUSE(builder, "invalid", MSG_CHANNEL_KEY_SECRET, "url");

@@ -223,6 +223,8 @@ static void note_told(Wire__Outbox *outbox, const Wire__Told *item)
 		return;
 	}
 	copy = record_copy(&item->base);
+	/* The outbox has no room for details. Below FEATURE_WEBHOOKS there are none. */
+	record_text(&copy->details, "");
 	if (strlen(item->text) > TOLD_TEXT_MAX)
 		record_textf(&copy->text, "%.*s …", (int)wire_text_fit(item->text, TOLD_TEXT_MAX),
 			     item->text);

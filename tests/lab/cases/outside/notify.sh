@@ -11,6 +11,7 @@ url=http://10.77.0.254:$(<"$scratch/port")
 got() { echo "[$(paste -sd, "$scratch/$1")]" | field "$2"; } # NAME EXPRESSION
 items() { got "$1" '[i["what"] + " " + i["key"] for r in d for i in r["body"]["items"]]'; }
 told() { items "$1" | tee /dev/stderr | grep "$2" >/dev/null; }
+facts() { got "$1" "next($3 for r in d for i in r['body']['items'] if i['message'] == '$2')"; } # NAME MESSAGE EXPRESSION
 ids() { got "$1" '" ".join(r["X-Clusterd-Id"] for r in d if r["body"]["number"])'; }
 channels_are() { [[ $(ctl notify list --json | tee /dev/stderr | field "$1") == true ]]; }
 
@@ -31,7 +32,9 @@ done
 lab exec "$via" cp /bin/true /etc/clusterd/notify.d/sms
 done_ ctl notify add sms program name=sms
 refused 1 "$via sent the test.*$third cannot send: .*sms is not installed" ctl notify test sms
-printf 'url=%s\ntoken=se"cret\n' "$url/hook" | done_ ctl notify add hook webhook --secret-stdin
+printf 'the-se"cret-that-signs' >"$scratch/key"
+done_ ctl node set "$leader" web=https://page.invalid/
+printf 'url=%s\nsign=%s\ntoken=se"cret\n' "$url/hook" "$(<"$scratch/key")" | done_ ctl notify add hook webhook --secret-stdin
 done_ ctl notify remove sms
 done_ ctl notify test hook
 equal "who sent it" "n1 n2 n3" "$(got hook '" ".join(sorted(r["body"]["node"] for r in d))')"
@@ -49,6 +52,7 @@ note "a problem begins and ends, while one channel hangs and one refuses"
 set_for_now notify.warning_s 1
 done_ ctl vm set notify-vm "owners=$leader"
 until_true "it is told" told hook 'begins vms-unprotected'
+equal "its link" "https://page.invalid/clusterd#/vms/notify-vm" "$(facts hook problem.vms-unprotected 'i["url"]')"
 done_ ctl vm set notify-vm owners=all
 until_true "its end is told" told hook 'ends vms-unprotected'
 done_ ctl settings set notify.warning_s 120
@@ -66,6 +70,9 @@ until_true "nothing waits" channels_are 'not any(c["waiting"] or c["problem"] fo
 got hook '"\n".join(r["body"]["title"] + "\n" + r["body"]["message"] for r in d)'
 equal "messages of the channel that refused" "$(ids hook)" "$(ids late)"
 has "those of the one that hung, the first again" "^(${earlier%% *} )+$(ids hook)\$" "$(ids slow)"
+equal "the failover's facts" "$leader notify-vm" "$(facts hook failover.done 'i["args"]["node"] + " " + i["args"]["vms"][0]["name"]')"
+equal "facts that the dead leader found" notify-vm "$(facts late problem.vms-unprotected 'i["args"]["subjects"][0]')"
+equal "all are signed" true "$(got hook 'all(r["signed"] for r in d)')"
 # A busy machine may need longer than the report waits.
 if [[ $(ctl incident show --json | field 'd["vms"][0]["up_ms"] < 55000') == true ]]; then
 	has "one message for the death" "^$earlier [^ ]+\$" "$(ids hook)"

@@ -90,6 +90,21 @@ static void test_warnings(void)
 	TELLS(60, "", "", "(ends node n3, ends room)");
 }
 
+/* Below feature level 3, the cluster would refuse a notice that has details. */
+static void test_details(void)
+{
+	for (int takes = 0; takes < 2; takes++) {
+		const json_t *told;
+
+		begin();
+		json_object_set_new(outbox, "takes_details", json_boolean(takes));
+		TELLS(4, DOWN("a") "," DOWN("b"), "", "(begins vms-down!)");
+		told = json_array_get(json_object_get(outbox, "told"), 0);
+		CU_ASSERT(takes ? strstr(field_text(told, "details"), "[\"a\",\"b\"]") != NULL
+				: !json_object_get(told, "details"));
+	}
+}
+
 static void test_changes(void)
 {
 	begin();
@@ -203,4 +218,5 @@ static void test_quorum(void)
 UNIT_MAIN("agents/notify/decide", { "warnings", test_warnings }, { "changes", test_changes },
 	  { "flapping", test_flapping }, { "a failover is one message", test_failover },
 	  { "slow failover", test_slow_failover }, { "new leader", test_new_leader },
-	  { "room in the outbox", test_room }, { "quorum", test_quorum })
+	  { "room in the outbox", test_room }, { "quorum", test_quorum },
+	  { "details", test_details })

@@ -7,6 +7,7 @@
 
 #include "agents/notify/deliver.h"
 #include "agents/notify/format.h"
+#include "agents/notify/item_facts.h"
 #include "agents/notify/message.h"
 #include "api/json_field.h"
 #include "process/run.h"
@@ -64,6 +65,56 @@ static void test_largest(void)
 	CU_ASSERT(strlen(json) < RUN_INPUT_MAX - 4000 && strlen(text) < 4096);
 }
 
+static void test_signature(void)
+{
+	_cleanup_(freep) char *signature = format_signature("key\nurl=", 3, "{}", 5999);
+
+	/* printf 5.{} | openssl sha256 -hmac key */
+	CU_ASSERT_STRING_EQUAL(signature, "t=5,sha256="
+			       "9be615aec64f0d044b5ad6854ab1d893ec88617fb728d2149dcd3a3428e8c45d");
+}
+
+static void test_links(void)
+{
+	static const struct {
+		const char *web, *key, *url;
+	} cases[] = {
+		{ "", "node n3", "https://n1:9090/clusterd#/nodes/n3" },
+		{ "https://h/clusterd/", "incident 4", "https://h/clusterd#/incidents" },
+		{ "https://clusterd", "vms-down", "https://clusterd/clusterd#/vms" },
+		{ "https://h", "volume <b>", "https://h/clusterd#/volumes" },
+		{ "https://h", "channel ops", "https://h/clusterd#/" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		json_auto_t *outbox = json_pack("{ss ss}", "node", "n1", "web", cases[i].web);
+		json_auto_t *message = message_of_node(outbox, "x", 0,
+			message_item("begins", cases[i].key, true, "", 0));
+
+		CU_ASSERT_STRING_EQUAL(field_text(message, "url"), cases[i].url);
+	}
+}
+
+static void test_many_subjects(void)
+{
+	char quotes[2000] = "";
+	json_auto_t *told = message_item("begins", "vms-down", true, memset(quotes, '"', 1999), 0);
+	json_auto_t *details = quoted_json("{'count':4000,'subjects':[]}");
+	json_auto_t *notice = quoted_json("{'items':[]}"), *message = NULL;
+	_cleanup_(freep) char *input = NULL;
+
+	for (int i = 0; i < 4000; i++)
+		json_array_append_new(json_object_get(details, "subjects"), json_sprintf("v%d", i));
+	item_facts_store(told, details, "subjects");
+	CU_ASSERT(strlen(field_text(told, "details")) <= 1000);
+	for (int i = 0; i < 16; i++)
+		json_array_append(json_object_get(notice, "items"), told);
+	message = message_of_notice(NULL, notice);
+	input = format_program(message, RUN_INPUT_MAX);
+	CU_ASSERT(strlen(input) <= RUN_INPUT_MAX);
+	CU_ASSERT_PTR_NOT_NULL(strstr(input, "\"args\":{\"count\":4000,\"subjects\":[\"v0\","));
+}
+
 /* Whether the problem ends so; "delivered" stands for none. Only the script is in PATH. */
 static bool fares(const char *channel_text, const char *name, mode_t mode, const char *script,
 		  const char *end)
@@ -118,5 +169,7 @@ static void test_secrets(void)
 
 UNIT_MAIN("agents/notify/deliver", { "text stays text", test_text_stays_text },
 	  { "alerts", test_alerts }, { "the largest message", test_largest },
+	  { "signature", test_signature }, { "links", test_links },
+	  { "many subjects", test_many_subjects },
 	  { "programs", test_programs }, { "secrets", test_secrets },
 	  { "a mailer goes on in the background", test_background })
