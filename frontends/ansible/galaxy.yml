@@ -2,7 +2,7 @@
 namespace: clusterd
 name: cluster
 version: 0.2.0
-description: VMs, nodes, volumes and settings of a clusterd cluster
+description: VMs, nodes, storage and other resources of a clusterd cluster
 readme: README.md
 authors: [the clusterd project]
 license: [GPL-2.0-or-later]

@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import http.client
 import json
+import os
 import secrets
 import ssl
 import subprocess
 import urllib.parse
-from typing import Any
+from typing import Any, BinaryIO
 
 Record = dict[str, Any]
 
 PORT = 16526
 HEALTH_S = 5
 ANSWER_S = 75
+BLOCK = 1 << 20
 ASK_ELSEWHERE = ("no-daemon", "no-quorum", "unknown-outcome")
 
 
@@ -42,7 +44,28 @@ def data_of(lines: bytes) -> Any:
     return parts[0]
 
 
+def result_of(status: int, result: Any, said: str) -> Any:
+    """What a command of clusterctl has printed, unless it has failed."""
+    if status:
+        error = result.get("error", {}) if isinstance(result, dict) else {}
+        raise Refusal(error.get("code", "failed"), error.get("text") or said.strip())
+    return result
+
+
+def size_of(file: BinaryIO) -> int:
+    return os.fstat(file.fileno()).st_size
+
+
 class Relay:
+    def upload(self, volume: str, name: str, checksum: str | None, file: BinaryIO, timeout_s: int) -> Any:
+        options = [f"--name={name}", f"--size={size_of(file)}", *([f"--checksum={checksum}"] if checksum else [])]
+        try:
+            done = subprocess.run(["clusterctl", "--json", "image", "upload", *options, "--", volume, "-"],
+                                  stdin=file, capture_output=True, timeout=timeout_s, check=False)
+        except subprocess.TimeoutExpired as error:
+            raise Refusal("timeout", f"the upload did not finish within {timeout_s} s: raise the option timeout") from error
+        return result_of(done.returncode, json.loads(done.stdout or "null"), done.stderr.decode(errors="replace"))
+
     def send(self, request: Record, timeout_s: int) -> Any:
         try:
             relay = subprocess.run(["clusterctl", "relay"], input=json.dumps(request).encode() + b"\n",
@@ -72,22 +95,30 @@ class Gates:
             raise Refusal("invalid", f"{ca_path} cannot be used: {error}") from error
         self.chosen: urllib.parse.SplitResult | None = None
 
-    def fetch(self, url: urllib.parse.SplitResult, path: str, body: str | None, timeout_s: int) -> bytes:
+    def fetch(self, url: urllib.parse.SplitResult, path: str, body: str | BinaryIO | None, timeout_s: int) -> bytes:
         headers = {"Authorization": f"Bearer {self.key}", "Content-Type": "application/json"} if body else {}
+        if body and not isinstance(body, str):
+            headers.update({"Content-Type": "application/octet-stream", "Content-Length": str(size_of(body))})
         try:
-            connection = http.client.HTTPSConnection(url.hostname or "", url.port or PORT, timeout=timeout_s, context=self.context)
+            connection = http.client.HTTPSConnection(url.hostname or "", url.port or PORT, timeout=timeout_s, context=self.context,
+                                                     blocksize=BLOCK)
             try:
                 connection.request("POST" if body else "GET", url.path.rstrip("/") + path, body, headers)
                 response = connection.getresponse()
                 content = response.read()
             finally:
                 connection.close()
-            if response.status == 200:
+            if response.status in (200, 201):
                 return content
             refusal = json.loads(content)
             raise Refusal(refusal["code"], f"{url.netloc}: {refusal['text']}")
         except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
             raise Refusal("unknown-outcome", f"{url.netloc}: {error}") from error
+
+    def upload(self, volume: str, name: str, checksum: str | None, file: BinaryIO, timeout_s: int) -> Any:
+        query = urllib.parse.urlencode({"filename": name, **({"checksum": checksum} if checksum else {})})
+        path = f"/v1/volumes/{urllib.parse.quote(volume, safe='')}/upload?{query}"
+        return json.loads(self.fetch(self.chosen or self.choose(), path, file, timeout_s))
 
     def choose(self) -> urllib.parse.SplitResult:
         reasons = []
@@ -144,7 +175,4 @@ class Cluster:
 
     def run(self, line: list[str], stdin: str, timeout_s: int) -> Any:
         answer = self.way.send({"id": 1, "do": "run", "args": line, "input": stdin}, timeout_s + ANSWER_S)
-        if answer["exit"]:
-            error = answer["result"].get("error", {}) if isinstance(answer["result"], dict) else {}
-            raise Refusal(error.get("code", "failed"), error.get("text") or answer["said"].strip())
-        return answer["result"]
+        return result_of(answer["exit"], answer["result"], answer["said"])

@@ -30,5 +30,13 @@ def without_secrets(xml: str) -> str:
     return document.documentElement.toxml() + "\n" if has_any else xml
 
 
+def spec_without_secrets(spec: Record) -> Record:
+    """Hides in a task's own spec what the cluster hides in its answers."""
+    cloud_init = spec.get("cloud_init")
+    if not isinstance(cloud_init, dict):
+        return spec
+    return {**spec, "cloud_init": {**cloud_init, **{key: HIDDEN for key in ("user_data", "network_config") if cloud_init.get(key)}}}
+
+
 def vm_without_secrets(vm: Record) -> Record:
     return {**vm, "xml": without_secrets(vm["xml"])} if vm and vm.get("xml") else vm

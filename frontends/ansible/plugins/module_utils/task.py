@@ -2,6 +2,8 @@
 """What all modules share: check mode, diff, waiting, and the way they end."""
 from __future__ import annotations
 
+import json
+import re
 import time
 from typing import Any, Callable
 
@@ -16,6 +18,14 @@ CONNECTION: Record = {
     "ca_path": {"type": "path"},
     "timeout": {"type": "int", "default": 900},
 }
+STATE: Record = {"state": {"type": "str", "choices": ["present", "absent"], "default": "present"}}
+PARAMS_AND_SECRETS: Record = {
+    "params": {"type": "dict", "default": {}},
+    "secrets": {"type": "dict", "default": {}, "no_log": True},
+    "update_secrets": {"type": "bool", "default": False, "no_log": False},
+}
+# A backup needs a store even if its task names none.
+ANY_STORE = "a backup store"
 
 
 def as_text(value: Any) -> str:
@@ -37,6 +47,21 @@ def as_options(options: Record) -> list[str]:
     return line
 
 
+def as_pairs(values: Record) -> list[str]:
+    return [f"{key}={as_text(value)}" for key, value in values.items()]
+
+
+def secret_lines(secrets: Record) -> str:
+    if any("\n" in pair or "\r" in pair for pair in as_pairs(secrets)):
+        raise Refusal("invalid", "a secret must not contain a line break: remove it, for example with the filter trim")
+    return "".join(pair + "\n" for pair in as_pairs(secrets))
+
+
+def updated(present: Record, given: Record) -> Record:
+    """Parameters after a change, in which an empty value removes one."""
+    return {key: as_text(value) for key, value in {**present, **given}.items() if as_text(value)}
+
+
 class Task:
     def __init__(self, module: AnsibleModule, diff: Record) -> None:
         self.module = module
@@ -44,12 +69,33 @@ class Task:
         self.name: str = self.params["name"]
         self.checks: bool = module.check_mode
         self.diff = diff
+        self.creates: list[str] = []
+        options = [value for key, value in self.params.items() if key not in (*CONNECTION, "_foreseen")]
+        self.mentions = set(re.findall(r"[\w.+-]+", json.dumps(options)))
         self.cluster = Cluster(self.params["endpoints"], self.params["key"], self.params["ca_path"])
 
     def note(self, what: str, before: Any, after: Any) -> None:
         """Records a difference, by which the task counts as changed."""
         self.diff["before"].setdefault(what, before)
         self.diff["after"][what] = after
+
+    def note_all(self, before: Record | None, after: Record | None) -> None:
+        """Records a whole resource, so that the diff has context. None stands for one that does not exist."""
+        for side, record in (("before", before), ("after", after)):
+            self.diff[side].update({"state": "absent"} if record is None else {"state": "present", **record})
+
+    def excuse(self, refusal: Refusal) -> None:
+        """Lets a check pass that lacks something which an earlier task would have created. Raises any other refusal."""
+        awaited = sorted(self.mentions.intersection(self.params["_foreseen"]))
+        if not self.checks or not awaited or refusal.code not in ("no-such", "not-ready"):
+            raise refusal
+        self.module.warn(f"{self.name} cannot be checked until earlier tasks have created {', '.join(awaited)}: {refusal}")
+        self.note("state", "absent", self.params.get("state", "present"))
+
+    def secrets_to_send(self, present: Record | None) -> str:
+        """The cluster never shows a secret, so a changed one cannot be noticed."""
+        is_kept = present and present["has_secret"] and not self.params["update_secrets"]
+        return "" if is_kept else secret_lines(self.params["secrets"])
 
     def until(self, what: str, is_reached: Callable[[], bool]) -> None:
         end = time.monotonic() + self.params["timeout"]
@@ -80,12 +126,16 @@ class Task:
 
     def run(self, words: str, options: Record, *args: str, stdin: str = "") -> Any:
         options = {**options, "plan": self.checks or options.get("plan"), "timeout": f"{self.params['timeout']}s"}
+        return self.call(words, options, *args, stdin=stdin)
+
+    def call(self, words: str, options: Record, *args: str, stdin: str = "") -> Any:
+        """Unlike run(), it adds no option, and does the same in check mode."""
         return self.cluster.run([*words.split(), *as_options(options), "--", *args], stdin, self.params["timeout"])
 
     def settle(self, words: str, present: Record) -> None:
         """Applies the option `settings`. The cluster says whether they differ; `present` only serves the diff."""
         settings = {key: as_text(value) for key, value in self.params["settings"].items()}
-        pairs = [f"{key}={value}" for key, value in settings.items()]
+        pairs = as_pairs(settings)
         if not pairs or self.run(words, {"plan": True}, self.name, *pairs).get("message") == "plan.same":
             return
         if not self.checks:
@@ -94,10 +144,18 @@ class Task:
 
 
 def run_module(work: Callable[[Task], Record], options: Record, **rules: Any) -> None:
-    module = AnsibleModule({**CONNECTION, "name": {"type": "str", "required": True}, **options}, supports_check_mode=True, **rules)
+    common = {"name": {"type": "str", "required": True}, "_foreseen": {"type": "list", "elements": "str", "default": []}}
+    module = AnsibleModule({**CONNECTION, **common, **options}, supports_check_mode=True, **rules)
     diff: Record = {"before": {}, "after": {}}
     try:
-        result = work(Task(module, diff))
+        task = Task(module, diff)
+        try:
+            result = work(task)
+        except Refusal as refusal:
+            task.excuse(refusal)
+            result = {}
+        if task.checks and task.creates:
+            result["_creates"] = task.creates
     except Refusal as refusal:
         module.fail_json(msg=str(refusal), code=refusal.code, changed=bool(diff["after"]))
     module.exit_json(changed=bool(diff["after"]), diff=diff, **result)

@@ -8,7 +8,8 @@ from xml.parsers.expat import ExpatError
 
 from ..module_utils.cluster import Record, Refusal
 from ..module_utils.redact import HIDDEN, vm_without_secrets, without_secrets
-from ..module_utils.task import Task, as_text, run_module
+from ..module_utils.spec import apply_spec, spec_for_diff, wanted_spec
+from ..module_utils.task import ANY_STORE, Task, as_pairs, run_module
 
 DOCUMENTATION = """
 module: vm
@@ -16,7 +17,7 @@ short_description: Add, change, start, stop and remove a VM
 extends_documentation_fragment: clusterd.cluster.connection
 description:
   - Changes only what differs, and waits until that is done. The cluster chooses the node.
-  - A new VM is created from I(definition), from I(clone_of), or from I(create) alone.
+  - A new VM is created from I(spec), from I(definition), from I(clone_of), or from I(create) alone.
 options:
   name: {description: The name of the VM., type: str, required: true}
   state:
@@ -24,6 +25,16 @@ options:
     type: str
     choices: [present, running, stopped, absent]
     default: present
+  spec:
+    description:
+      - The VM's hardware and settings, as C(clusterctl vm spec) prints them. Fields that are left out stay as they are.
+      - C(disks) and C(nics) list all disks and network cards. A disk that is left out is detached, and its file is kept.
+      - It cannot be combined with I(definition) or I(create).
+    type: dict
+  user_data: {description: "The field C(cloud_init.user_data) of I(spec). Unlike I(spec), this option is not logged.", type: str}
+  restart: {description: Restart the VM if a change of I(spec) cannot be applied while it runs., type: bool}
+  delete_disks: {description: Delete the files of the disks that I(spec) leaves out., type: bool}
+  linked: {description: "With I(spec) and I(clone_of), build the new VM's disks on those of the template.", type: bool}
   definition:
     description:
       - The VM's libvirt XML. Changes to a running VM take effect at its next start.
@@ -31,7 +42,7 @@ options:
     type: str
   clone_of: {description: The template or VM to clone a new VM from., type: str}
   create:
-    description: Options of C(clusterctl vm add) or C(vm clone), such as C(disk) and C(nic). An existing VM ignores them.
+    description: Options of C(clusterctl vm add) or C(vm clone). An existing VM ignores them, so declare disks and cards in I(spec).
     type: dict
     default: {}
   memory_mib: {description: The memory size in MiB., type: int}
@@ -44,9 +55,11 @@ options:
 EXAMPLES = """
 - clusterd.cluster.vm:
     name: web1
-    create: {disk: ["data1:20G"], nic: ["bridge=br0,queues=2"]}
-    memory_mib: 4096
-    settings: {priority: high, tags: [web]}
+    spec:
+      memory_mib: 4096
+      disks: [{target: vda, volume: data1, size_mib: 20480}]
+      nics: [{bridge: br0, vlan: 10}]
+      tags: [web]
     state: running
 """
 
@@ -55,11 +68,17 @@ vm:
   description: The VM as C(clusterctl vm show --json) prints it, with the secrets of its definition hidden; null if there is none.
   type: dict
   returned: success
+spec: {description: "The whole spec, with the user data of cloud-init hidden.", type: dict, returned: if I(spec) is given}
 """
 
 NAMESPACE = "https://clusterd.example/xmlns/source/1"
 OPTIONS = {
     "state": {"type": "str", "choices": ["present", "running", "stopped", "absent"], "default": "present"},
+    "spec": {"type": "dict"},
+    "user_data": {"type": "str", "no_log": True},
+    "restart": {"type": "bool"},
+    "delete_disks": {"type": "bool"},
+    "linked": {"type": "bool"},
     "definition": {"type": "str", "no_log": True},
     "clone_of": {"type": "str"},
     "create": {"type": "dict", "default": {}},
@@ -97,7 +116,7 @@ def stamped_definition(task: Task) -> str:
 
 def add(task: Task) -> None:
     params = task.params
-    options = {**params["create"], "stopped": True, "set": [f"{key}={as_text(value)}" for key, value in params["settings"].items()]}
+    options = {**params["create"], "stopped": True, "set": as_pairs(params["settings"])}
     if params["definition"]:
         task.run("vm add", options, "-", stdin=stamped_definition(task))
     elif params["clone_of"]:
@@ -106,8 +125,13 @@ def add(task: Task) -> None:
         size = {"memory": params["memory_mib"] and f"{params['memory_mib']}M", "cpus": params["vcpus"]}
         task.run("vm add", {**size, **options}, task.name)
     else:
-        raise Refusal("no-such", f"there is no VM {task.name}: specify definition, clone_of or create to add it")
+        raise Refusal("no-such", f"there is no VM {task.name}: specify spec, definition, clone_of or create to add it")
     task.note("state", "absent", params["state"])
+    for option in ("clone_of", "create", "memory_mib", "vcpus", "settings"):
+        if task.checks and params[option]:
+            task.note(option, None, params[option])
+    if task.checks and params["definition"]:
+        task.note("definition", [], without_secrets(params["definition"]).splitlines())
 
 
 def redefine(task: Task) -> None:
@@ -168,15 +192,28 @@ def settings_of(vm: Record) -> Record:
             "protect_network": not vm["no_protect_network"], "template": vm["is_template"], "stop_timeout": f"{vm['stop_timeout_s']}s"}
 
 
-def work(task: Task) -> Record:
+def follow_spec(task: Task, vm: Record | None) -> Record:
+    spec = wanted_spec(task.params)
+    if task.params["create"]:
+        raise Refusal("invalid", "spec and create cannot be combined: declare disks and cards in spec")
+    powers_off = task.params["force"] and spec.get("power") == "stopped"
+    if not vm:
+        spec.setdefault("power", "stopped")
+        # The settings must hold from the first start.
+        if task.params["settings"] and not task.checks:
+            apply_spec(task, {**spec, "power": "stopped"})
+            vm = task.cluster.vm(task.name)
+    elif task.params["settings"] or powers_off:
+        apply_spec(task, spec, only_plan=True)
+    if vm:
+        task.settle("vm set", settings_of(vm))
+        if powers_off:
+            bring_to(task, vm, "stopped")
+    return apply_spec(task, spec)
+
+
+def follow_options(task: Task, vm: Record | None) -> None:
     state = task.params["state"]
-    if {"memory", "vcpus"} & set(task.params["settings"]):
-        raise Refusal("invalid", "memory and vcpus are not allowed in settings: use the options memory_mib and vcpus")
-    vm = task.cluster.vm(task.name)
-    if state == "absent":
-        if vm:
-            remove(task, vm)
-        return {"vm": None}
     if vm:
         if task.params["definition"]:
             redefine(task)
@@ -184,15 +221,39 @@ def work(task: Task) -> Record:
     else:
         add(task)
         if task.checks:
-            return {"vm": None}
-    vm = task.cluster.ask("vm", name=task.name)
+            return
+    now = task.cluster.ask("vm", name=task.name)
     if state == "stopped":
-        bring_to(task, vm, state)
-    resize(task, vm)
+        bring_to(task, now, state)
+    resize(task, now)
     if state == "running":
-        bring_to(task, vm, state)
-    return {"vm": vm_without_secrets(task.cluster.vm(task.name))}
+        bring_to(task, now, state)
+    if not vm:
+        task.note("spec", None, spec_for_diff(task))
+
+
+def work(task: Task) -> Record:
+    if {"memory", "vcpus"} & set(task.params["settings"]):
+        raise Refusal("invalid", "memory and vcpus are not allowed in settings: use the options memory_mib and vcpus")
+    vm = task.cluster.vm(task.name)
+    if task.params["state"] == "absent":
+        if vm:
+            before = spec_for_diff(task)
+            remove(task, vm)
+            task.note("spec", before, None)
+        return {"vm": None}
+    if not vm:
+        task.creates.append(task.name)
+    if "backup" in task.mentions:
+        task.mentions.add(ANY_STORE)
+    result = {}
+    if task.params["spec"] is None:
+        follow_options(task, vm)
+    else:
+        result["spec"] = follow_spec(task, vm)
+    return {**result, "vm": vm_without_secrets(task.cluster.vm(task.name))}
 
 
 if __name__ == "__main__":
-    run_module(work, OPTIONS, mutually_exclusive=[("definition", "clone_of")])
+    run_module(work, OPTIONS, mutually_exclusive=[("definition", "clone_of"), ("definition", "spec")],
+               required_by={option: "spec" for option in ("user_data", "restart", "delete_disks", "linked")})

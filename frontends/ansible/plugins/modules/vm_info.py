@@ -14,6 +14,7 @@ description: Returns all VMs, or those that match.
 options:
   name: {description: Return only this VM and include its definition., type: str}
   tag: {description: Return only VMs with this tag., type: str}
+  with_spec: {description: Add the C(spec) and C(status) of each VM. This takes one request for each., type: bool, default: false}
   with_secrets:
     description: If false, passwords and keys in the definition are hidden. Otherwise, set C(no_log) on the task.
     type: bool
@@ -34,8 +35,13 @@ def work(task: Task) -> Record:
     vms = [task.cluster.vm(task.name)] if task.name else task.cluster.ask("vms")
     if not task.params["with_secrets"]:
         vms = [vm_without_secrets(vm) for vm in vms]
-    return {"vms": [vm for vm in vms if vm and task.params["tag"] in (None, *vm["tags"])]}
+    vms = [vm for vm in vms if vm and task.params["tag"] in (None, *vm["tags"])]
+    for vm in vms if task.params["with_spec"] else []:
+        typed = task.call("vm spec", {}, vm["name"])
+        vm.update(spec=typed["spec"], status=typed["status"])
+    return {"vms": vms}
 
 
 if __name__ == "__main__":
-    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}, "with_secrets": {"type": "bool", "default": True}})
+    run_module(work, {"name": {"type": "str"}, "tag": {"type": "str"}, "with_secrets": {"type": "bool", "default": True},
+                      "with_spec": {"type": "bool", "default": False}})

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ..module_utils.cluster import Record, Refusal
-from ..module_utils.task import Task, run_module
+from ..module_utils.task import ANY_STORE, STATE, Task, run_module
 
 DOCUMENTATION = """
 module: volume
@@ -31,7 +31,7 @@ volume: {description: The volume as C(clusterctl volume list --json) prints it; 
 """
 
 OPTIONS = {
-    "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+    **STATE,
     "where": {"type": "str"},
     "create": {"type": "dict", "default": {}},
     "password": {"type": "str", "no_log": True},
@@ -43,7 +43,8 @@ def add(task: Task) -> None:
     where, password = task.params["where"], task.params["password"]
     options = {**task.params["create"], "secret-stdin": bool(password)}
     task.run("volume add", options, task.name, *([where] if where else []), stdin=f"password={password}\n" if password else "")
-    task.note("state", "absent", "present")
+    task.note_all(None, {"where": where, **task.params["create"]})
+    task.creates += [task.name, ANY_STORE] if options.get("for") == "backups" else [task.name]
 
 
 def check_place(task: Task, volume: Record) -> None:
@@ -57,7 +58,7 @@ def work(task: Task) -> Record:
     if task.params["state"] == "absent":
         if volume:
             task.command("volume_remove")
-            task.note("state", "present", "absent")
+            task.note_all({key: volume[key] for key in ("driver", "source", "target")}, None)
         return {"volume": None}
     if volume:
         check_place(task, volume)

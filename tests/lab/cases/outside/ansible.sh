@@ -2,13 +2,8 @@
 # Ansible's modules foresee a change, make it, and then find nothing to do, on a node and by HTTPS; its inventory
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
-. "$lab_home/lib/gate.sh"
+. "$lab_home/lib/ansible.sh"
 
-need_programs ansible-playbook:ansible-core
-start_gates n2
-home=$lab_dir/shared/gate
-mkdir -p "$home/collections/ansible_collections/clusterd" "$scratch/store"
-cp -r "$lab_home/../../frontends/ansible" "$home/collections/ansible_collections/clusterd/cluster"
 guests+=(web1)
 lab guest web1 96 >"$home/web1.xml"
 # The first endpoint has no gate.
@@ -17,11 +12,6 @@ plugin: clusterd.cluster.vms
 endpoints: [https://10.77.0.1, https://10.77.0.2]
 ca_path: $gate_dir/cert.pem
 END
-
-with_ansible() {
-	lab exec n1 env LC_ALL=C.UTF-8 HOME="$gate_dir" ANSIBLE_HOME="$gate_dir" ANSIBLE_REMOTE_TMP="$gate_dir/tmp" \
-		ANSIBLE_PIPELINING=1 CLUSTERD_KEY="$(cat "$home/administrator")" "$@" </dev/null 2>&1 | cat
-}
 
 done_ with_ansible ansible-doc clusterd.cluster.{vm,vm_info,node,volume,setting}
 with_ansible ansible-playbook --diff -i "$gate_dir/clusterd.yml" -e "folder=$gate_dir store=$scratch/store" \

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Run a command of clusterctl."""
+from __future__ import annotations
+
+from ..module_utils.cluster import Record, Refusal
+from ..module_utils.task import Task, as_text, run_module
+
+DOCUMENTATION = """
+module: command
+short_description: Run a command of clusterctl
+extends_documentation_fragment: clusterd.cluster.connection
+description:
+  - Use it for lists, and for actions that have no module, such as a restore.
+  - A command counts as a change unless a reader may run it. Check mode runs it with C(--plan), or skips it if it has none.
+options:
+  name: {description: "The words of the command, such as C(vm backup list).", type: str, required: true}
+  args: {description: Its arguments., type: list, elements: raw, default: []}
+  options: {description: "Its options, without dashes in front; true for a flag.", type: dict, default: {}}
+  stdin: {description: Its standard input., type: str}
+"""
+
+EXAMPLES = """
+- clusterd.cluster.command:
+    name: vm snapshot revert
+    args: [web1, before-upgrade]
+    options: {stop: true, "yes": true}
+"""
+
+RETURN = """
+result: {description: What the command prints with C(--json)., type: raw, returned: success}
+"""
+
+OPTIONS = {
+    "args": {"type": "list", "elements": "raw", "default": []},
+    "options": {"type": "dict", "default": {}},
+    "stdin": {"type": "str", "no_log": True},
+}
+
+
+def work(task: Task) -> Record:
+    command = next((each for each in task.cluster.ask("describe")["commands"] if each["words"] == task.name and each["remote"]), None)
+    if not command:
+        raise Refusal("invalid", f"'{task.name}' is not a command that can be run remotely: see clusterctl --help")
+    options, args = dict(task.params["options"]), [as_text(arg) for arg in task.params["args"]]
+    changes = (command["changes"] or command["role"] != "reader") and not options.get("plan")
+    if changes and task.checks:
+        if not any(option["name"] == "plan" for option in command["options"]):
+            return {"skipped": True, "msg": f"{task.name} has no --plan"}
+        options["plan"] = True
+    result = task.call(task.name, options, *args, stdin=task.params["stdin"] or "")
+    if changes:
+        task.note("command", None, " ".join([task.name, *args]))
+    return {"result": result}
+
+
+if __name__ == "__main__":
+    run_module(work, OPTIONS)
