@@ -12,6 +12,10 @@ noinst_PROGRAMS += %D%/fill_page
 noinst_PROGRAMS += %D%/fill_fields
 %C%_fill_fields_LDADD = $(DAEMON_LIBS) $(DAEMON_EXT)
 
+# Makes JSON Schemas of the same tables, for clusterd-gate.
+noinst_PROGRAMS += %D%/make_schemas
+%C%_make_schemas_LDADD = $(DAEMON_LIBS) $(DAEMON_EXT)
+
 checkers += \
 	%D%/check-fields \
 	%D%/check-hardening \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "frontends/gate/call.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>
@@ -39,7 +40,7 @@ void call_free(struct call *call)
 	json_decref(call->error);
 	buf_free(&call->input);
 	buf_free(&call->output);
-	free(call->name);
+	json_decref(call->params);
 	free(call);
 }
 
@@ -67,6 +68,12 @@ void call_write(struct call *call, json_t *json)
 void call_set_header(struct call *call, const char *name, json_t *text)
 {
 	json_object_set_new(call->answer_headers, name, text);
+}
+
+void call_append_encoded(struct buf *url, const char *text)
+{
+	for (const uint8_t *at = (const uint8_t *)text; *at; at++)
+		buf_printf(url, isalnum(*at) || strchr("-._~:/", *at) ? "%c" : "%%%02X", *at);
 }
 
 int call_fail_with(struct call *call, json_t *error)

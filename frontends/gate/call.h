@@ -14,11 +14,13 @@ struct call {
 	char from[INET6_ADDRSTRLEN];
 	json_t *headers, *query; /* objects; the names of headers are in lower case */
 	struct buf input;
-	bool is_body_unread; /* it was refused for its announced length */
+	bool is_body_unread; /* it was refused by its headers */
+	struct upload *upload; /* takes the body in place of input */
 	int hangup; /* readable once the client is gone */
 
 	const struct route *route;
-	char *name; /* the variable part of the path */
+	json_t *params;   /* the variables of the path, by name */
+	const char *name; /* the first of them */
 	json_t *body;
 	bool plan;
 	uint64_t wait_s;
@@ -48,6 +50,8 @@ bool call_is_abandoned(const struct call *call, int wait_ms);
 /* These two take the reference. NULL writes nothing: a failure has set the error. */
 void call_write(struct call *call, json_t *json);
 void call_set_header(struct call *call, const char *name, json_t *text);
+/* Appends text with percent-encoding, for the path or the query of a URL in a header. */
+void call_append_encoded(struct buf *url, const char *text);
 
 /* All return -EINVAL. The code decides the status, unless the caller sets one. */
 int call_fail(struct call *call, const char *code, const char *format, ...)

@@ -41,7 +41,7 @@ json_t *gate_change_await(struct call *call, json_int_t op, uint64_t wait_s)
 	}
 }
 
-void gate_change_answer(struct call *call, json_t *answer)
+void gate_change_follow(struct call *call, json_t *answer)
 {
 	json_int_t op = field_number(answer, "op");
 	json_t *operation = op && call->wait_s ? gate_change_await(call, op, call->wait_s) : NULL;
@@ -52,6 +52,11 @@ void gate_change_answer(struct call *call, json_t *answer)
 	}
 	if (operation)
 		json_object_set_new(answer, "operation", operation);
+}
+
+void gate_change_answer(struct call *call, json_t *answer)
+{
+	gate_change_follow(call, answer);
 	call_write(call, answer);
 }
 
@@ -94,14 +99,23 @@ void gate_serve_change(struct call *call)
 	gate_change_answer(call, send_command(call));
 }
 
+/* Some settings say yes and no, and others on and off. */
+static char *setting_text(const json_t *setting, const json_t *value)
+{
+	if (json_is_boolean(value) && !field_is(setting, "default", "yes") &&
+	    !field_is(setting, "default", "no"))
+		return mem_strdup(json_is_true(value) ? "on" : "off");
+	return gate_text_of(value);
+}
+
 void gate_serve_put_setting(struct call *call)
 {
 	json_auto_t *setting = gate_read_setting(call);
-	bool same = field_is(setting, "value", field_text(call->body, "value"));
+	_cleanup_(freep) char *value = setting_text(setting, json_object_get(call->body, "value"));
+	bool same = field_is(setting, "value", value);
 	json_t *answer;
 
-	if (!json_object_get(call->body, "value"))
-		call_fail(call, "bad-request", "the body must contain 'value'");
+	json_object_set_new(call->body, "value", json_string(value));
 	/* A plan still proves the quorum, without which the value may be an old one. */
 	call->plan |= same;
 	answer = call->error ? NULL : send_command(call);

@@ -35,12 +35,11 @@ static const json_t *find_with(const json_t *list, const char *field, const char
 	return NULL;
 }
 
-const char *gate_command_field(const json_t *described, const char *words, const char *key)
+const json_t *gate_command_key(const json_t *described, const char *words, const char *key)
 {
 	const json_t *command = find_with(json_object_get(described, "commands"), "words", words);
-	const json_t *known = find_with(json_object_get(command, "keys"), "name", key);
 
-	return known ? field_text(known, "field") : key;
+	return find_with(json_object_get(command, "keys"), "name", key);
 }
 
 char *gate_command_path(const json_t *command)
@@ -71,11 +70,14 @@ json_t *gate_command_options(const json_t *command)
 	return options;
 }
 
-static bool add_value(json_t *line, const char *name, const json_t *value)
+static bool add_value(json_t *line, const json_t *option, const json_t *value)
 {
-	if (!json_is_string(value))
+	_cleanup_(freep) char *text = gate_text_with_unit(value, field_text(option, "value"));
+
+	/* A client that sends a boolean takes the option for a flag. */
+	if (!text || json_is_boolean(value))
 		return false;
-	json_array_append_new(line, json_sprintf("--%s=%s", name, json_string_value(value)));
+	json_array_append_new(line, json_sprintf("--%s=%s", field_text(option, "name"), text));
 	return true;
 }
 
@@ -91,9 +93,9 @@ static bool add_option(json_t *line, const json_t *option, const json_t *value)
 		return json_is_boolean(value);
 	}
 	if (!field_true(option, "repeats") || !json_is_array(value))
-		return add_value(line, name, value);
+		return add_value(line, option, value);
 	json_array_foreach(value, i, item)
-		if (!add_value(line, name, item))
+		if (!add_value(line, option, item))
 			return false;
 	return true;
 }
@@ -113,7 +115,8 @@ static void add_options(struct call *call, const json_t *command, json_t *line)
 
 		if (value && !add_option(line, option, value))
 			call_fail(call, "bad-request", "the option '%s' requires %s", name,
-				  *field_text(option, "value") ? "a string" : "true or false");
+				  *field_text(option, "value") ? "a string, a number or a list"
+							       : "true or false");
 		json_object_del(given, name);
 	}
 	if (json_object_size(given))
@@ -133,9 +136,12 @@ json_t *gate_command_line(struct call *call, const json_t *command)
 	add_options(call, command, line);
 	json_array_append_new(line, json_string("--"));
 	json_array_foreach(json_object_get(call->body, "args"), i, arg) {
-		if (!json_is_string(arg))
-			call_fail(call, "bad-request", "'args' must be an array of strings");
-		json_array_append(line, arg);
+		_cleanup_(freep) char *text = gate_text_of(arg);
+
+		if (!text)
+			call_fail(call, "bad-request",
+				  "'args' must be an array of strings, numbers, booleans or lists");
+		json_array_append_new(line, json_string(text));
 	}
 	return call->error ? NULL : steal_ptr(line);
 }

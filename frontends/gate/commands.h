@@ -8,8 +8,8 @@
 /* The data of `describe`, borrowed and never to be changed. NULL has set the error. */
 const json_t *gate_commands_describe(struct call *call);
 
-/* The daemon's name for a key of a command, which may be an older one. */
-const char *gate_command_field(const json_t *described, const char *words, const char *key);
+/* A key of a command, or NULL. Its "field" is the daemon's name, which may be an older one. */
+const json_t *gate_command_key(const json_t *described, const char *words, const char *key);
 /* "vm/start", for the caller to free. */
 char *gate_command_path(const json_t *command);
 /* A new array of the options that a client may give. */

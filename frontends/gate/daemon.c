@@ -9,7 +9,6 @@
 #include "api/program.h"
 #include "base/mem.h"
 #include "process/clock.h"
-#include "process/run.h"
 
 #define BEARER "Bearer"
 
@@ -17,7 +16,7 @@ enum { PLACE_WAIT_MS = 10000, BARRED_DELAY_MS = 1000, KEY_MAX = 256, COMPLAINT_M
 
 static int take_place(struct call *call, enum gate_place place)
 {
-	uint64_t wait_ms = place == GATE_STREAM ? 0 : PLACE_WAIT_MS;
+	uint64_t wait_ms = place == GATE_STREAM || place == GATE_UPLOAD ? 0 : PLACE_WAIT_MS;
 
 	call_release(call);
 	if (place == GATE_SLOW && call->is_reader)
@@ -147,26 +146,45 @@ json_t *gate_ask(struct call *call, json_t *request)
 	return NULL;
 }
 
-int gate_run(struct call *call, const char *word, const char *input, struct buf *ret_output)
+int gate_start(struct call *call, enum gate_place place, const json_t *args, struct running **ret)
 {
 	_cleanup_(freep) char *program = api_clusterctl_path();
 	_cleanup_(freep) char *login = json_dumps(call->login, JSON_COMPACT);
 	_cleanup_(freep) char *variable = mem_printf("CLUSTERD_LOGIN=%s", login);
-	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
+	/* An upload learns from the end of its input that the client is gone, and tidies up. */
 	const struct run run = { .argv = &argv, .variable = variable, .death_signal = SIGTERM,
 				 .output_max = GATE_ANSWER_MAX, .errors_max = COMPLAINT_MAX,
-				 .stop_fds = { call->hangup } };
+				 .stop_fds = { place == GATE_UPLOAD ? 0 : call->hangup } };
+	const json_t *arg;
+	size_t i;
+	int r;
+
+	if (take_place(call, place) < 0)
+		return -EINVAL;
+	argv_add_all(&argv, program, "--socket", call->socket, NULL);
+	json_array_foreach(args, i, arg)
+		argv_add(&argv, json_string_value(arg));
+	r = run_start(&run, ret);
+	if (r < 0)
+		return call_fail(call, "not-ready", "%s cannot be run: %s", program, strerror(-r));
+	return 0;
+}
+
+int gate_run(struct call *call, const char *word, const char *input, struct buf *ret_output)
+{
+	_cleanup_(run_result_free) struct run_result result = { 0 };
+	json_auto_t *args = json_pack("[s]", word);
+	struct running *child = NULL;
 	int r;
 
 	if (strlen(input) > CLIENT_REQUEST_MAX)
 		return call_fail_too_large(call);
-	if (take_place(call, GATE_SLOW) < 0)
+	if (gate_start(call, GATE_SLOW, args, &child) < 0)
 		return -EINVAL;
-	argv_add_all(&argv, program, word, "--socket", call->socket, NULL);
-	r = run_program(&run, input, strlen(input), RUN_FOREVER, &result);
+	r = run_finish(child, input, strlen(input), RUN_FOREVER, &result);
 	if (r < 0)
-		return call_fail(call, "not-ready", "%s cannot be run: %s", program, strerror(-r));
+		return call_fail(call, "not-ready", "clusterctl cannot be run: %s", strerror(-r));
 	if (!result.exited || !result.output.len || result.output.len >= GATE_ANSWER_MAX)
 		return call_fail(call, "unknown-outcome",
 				 "clusterctl returned an incomplete answer: %s",

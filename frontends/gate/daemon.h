@@ -4,6 +4,7 @@
 #define FRONTENDS_GATE_DAEMON_H
 
 #include "frontends/gate/call.h"
+#include "process/run.h"
 
 /* The daemon itself gives up on a change after 30 s. */
 enum { GATE_DAEMON_MS = 60000 };
@@ -19,6 +20,8 @@ int gate_fail_unanswered(struct call *call, int error);
 /* Takes the request. Returns the data of all records of the answer, joined. */
 json_t *gate_ask(struct call *call, json_t *request);
 
+/* Starts clusterctl with these arguments and the key of the call, in a place of that kind. */
+int gate_start(struct call *call, enum gate_place place, const json_t *args, struct running **ret);
 /*
  * Runs clusterctl WORD with the key of the call, until it ends or the client is gone. The call has
  * no connection afterwards.

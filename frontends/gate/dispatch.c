@@ -8,20 +8,40 @@
 #include "frontends/gate/daemon.h"
 #include "frontends/gate/routes.h"
 
-static bool path_matches(const char *pattern, const char *path, char **ret_name)
+/* The variables of the pattern as a new object; NULL if the path does not match. */
+static json_t *match_path(const char *pattern, const char *path)
 {
-	size_t before = strcspn(pattern, "{"), len;
+	static const char *const with_slashes[] = { "{words}", "{id}", "{label}", NULL };
+	json_auto_t *params = json_object();
 
-	if (!pattern[before])
-		return strcmp(pattern, path) == 0;
-	if (strncmp(pattern, path, before) != 0)
-		return false;
-	path += before;
-	len = strstr(pattern, "{words}") ? strlen(path) : strcspn(path, "/");
-	if (len == 0 || strcmp(path + len, strchr(pattern, '}') + 1) != 0)
-		return false;
-	*ret_name = mem_strndup(path, len);
-	return true;
+	for (;;) {
+		size_t before = strcspn(pattern, "{"), len, name_len;
+
+		if (strncmp(pattern, path, before) != 0)
+			return NULL;
+		pattern += before;
+		path += before;
+		if (!*pattern)
+			return *path ? NULL : steal_ptr(params);
+		len = strcspn(path, text_begins_with_any(pattern, with_slashes) ? "" : "/");
+		if (len == 0)
+			return NULL;
+		name_len = strcspn(++pattern, "}");
+		json_object_setn_new(params, pattern, name_len, json_stringn(path, len));
+		pattern += name_len + 1;
+		path += len;
+	}
+}
+
+bool gate_route_is_upload(const struct call *call)
+{
+	const struct route *route = gate_routes;
+	json_auto_t *params = NULL;
+
+	while (route->serve != gate_serve_upload)
+		route++;
+	params = match_path(route->path, call->path);
+	return params && strcmp(route->method, call->method) == 0;
 }
 
 int gate_route_find(struct call *call)
@@ -34,14 +54,16 @@ int gate_route_find(struct call *call)
 	if (!as_text)
 		return call_fail(call, "bad-request", "the path is not valid UTF-8");
 	for (const struct route *route = gate_routes; route->method; route++) {
-		_cleanup_(freep) char *name = NULL;
+		json_auto_t *params = match_path(route->path, call->path);
 
-		if (!path_matches(route->path, call->path, &name))
+		if (!params)
 			continue;
 		if (strcmp(route->method, method) == 0) {
 			call->route = route;
 			call->type = route->type;
-			call->name = steal_ptr(name);
+			call->name =
+				json_string_value(json_object_iter_value(json_object_iter(params)));
+			call->params = steal_ptr(params);
 			return 0;
 		}
 		buf_printf(&allowed, "%s%s, ", route->method,
@@ -57,38 +79,6 @@ int gate_route_find(struct call *call)
 	}
 	call->status = 405;
 	return call_fail(call, "bad-request", "this path accepts only %s", buf_str(&allowed));
-}
-
-static const char *type_of_field(const struct route_field *fields, const char *name)
-{
-	for (; fields && fields->name; fields++)
-		if (strcmp(fields->name, name) == 0)
-			return fields->type;
-	return "";
-}
-
-static int check_fields(struct call *call, const char *where, json_t *object,
-			const struct route_field *fields)
-{
-	static const char *const types[] = {
-		[JSON_OBJECT] = "object",   [JSON_ARRAY] = "array", [JSON_STRING] = "string",
-		[JSON_INTEGER] = "integer", [JSON_REAL] = "number", [JSON_TRUE] = "boolean",
-		[JSON_FALSE] = "boolean",   [JSON_NULL] = "null",
-	};
-	const char *name;
-	json_t *value;
-
-	json_object_foreach(object, name, value) {
-		const char *type = type_of_field(fields, name);
-
-		if (!*type)
-			return call_fail(call, "bad-request",
-					 "the %s must not contain '%s'", where, name);
-		if (strcmp(type, types[json_typeof(value)]) != 0)
-			return call_fail(call, "bad-request", "'%s' must be of type %s", name,
-					 type);
-	}
-	return 0;
 }
 
 static json_t *typed(const char *type, const char *text)
@@ -111,16 +101,17 @@ int gate_route_read(struct call *call)
 	json_t *value;
 
 	json_object_foreach(call->query, name, value)
-		json_object_set_new(call->query, name, typed(type_of_field(route->query, name),
+		json_object_set_new(call->query, name, typed(gate_field_type(route->query, name),
 							     json_string_value(value)));
-	if (check_fields(call, "query", call->query, route->query) < 0)
+	if (gate_fields_check(call, "query", call->query, route->query) < 0)
 		return -EINVAL;
 	call->plan = field_true(call->query, "plan");
 	call->wait_s = (uint64_t)field_number(call->query, "wait");
 	if (call->wait_s > GATE_WAIT_MAX_S)
 		return call_fail(call, "bad-request", "'wait' must be at most %d", GATE_WAIT_MAX_S);
 	/* A condition that is ignored would let through the change that it is to prevent. */
-	if (call_header(call, "if-match") && route->serve != gate_serve_put_vm)
+	if (call_header(call, "if-match") && route->serve != gate_serve_put_vm &&
+	    route->serve != gate_serve_put_spec)
 		return call_fail(call, "bad-request",
 				 "If-Match is supported only for a PUT of a VM");
 	call->body = call->input.len ? json_loadb(buf_str(&call->input), call->input.len,
@@ -130,7 +121,7 @@ int gate_route_read(struct call *call)
 		return 0;
 	if (!json_is_object(call->body))
 		return call_fail(call, "bad-request", "the body must be a single JSON object");
-	return check_fields(call, "body", call->body, route->body);
+	return gate_fields_check(call, "body", call->body, route->body);
 }
 
 void gate_serve(struct call *call)
@@ -141,5 +132,6 @@ void gate_serve(struct call *call)
 		    (gate_login(call) == 0 && gate_route_read(call) == 0))
 			call->route->serve(call);
 	}
-	call_finish(call);
+	if (!call->upload)
+		call_finish(call);
 }

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "frontends/gate/routes.h"
 #include "frontends/gate/stream.h"
+#include "frontends/gate/upload.h"
 #include "process/clock.h"
 
 #define TLS_VERSIONS "SECURE128:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-RSA:-SHA1"
@@ -132,6 +133,37 @@ static bool announces_too_much(const struct call *call)
 	return strtoull(call_header(call, "content-length") ?: "", NULL, 10) > GATE_BODY_MAX;
 }
 
+/* The key and the rights are checked before any of the file is read. */
+static enum MHD_Result begin_upload(struct MHD_Connection *connection, struct call *call)
+{
+	gate_arrival_expect(socket_of(connection), 0);
+	gate_serve(call);
+	if (!call->upload) {
+		call->is_body_unread = true;
+		return respond(connection, call);
+	}
+	/* The library would count the wait for a slow volume as the client's silence. */
+	MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 0U);
+	gate_arrival_expect(socket_of(connection), gate_upload_deadline(call));
+	return MHD_YES;
+}
+
+static enum MHD_Result continue_upload(struct MHD_Connection *connection, struct call *call,
+				       const char *part, size_t *len)
+{
+	gate_arrival_expect(socket_of(connection), 0);
+	if (*len == 0) {
+		gate_upload_end(call);
+		MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT,
+					  (unsigned)GATE_UNREAD_S);
+		return respond(connection, call);
+	}
+	gate_upload_feed(call, part, *len);
+	gate_arrival_expect(socket_of(connection), gate_upload_deadline(call));
+	*len = 0;
+	return MHD_YES;
+}
+
 /* Called for the headers, for each part of the body, and at its end. */
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
 				  const char *path, const char *method, const char *version,
@@ -142,6 +174,11 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 
 	if (!call) {
 		*state = call = begin_call(connection);
+		call->socket = http->socket;
+		call->method = method;
+		call->path = path;
+		if (gate_route_is_upload(call))
+			return begin_upload(connection, call);
 		if (!announces_too_much(call))
 			return MHD_YES;
 		call->is_body_unread = true;
@@ -149,11 +186,10 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 		call_finish(call);
 		return respond(connection, call);
 	}
+	if (call->upload)
+		return continue_upload(connection, call, part, len);
 	if (*len == 0) {
 		gate_arrival_expect(socket_of(connection), 0);
-		call->socket = http->socket;
-		call->method = method;
-		call->path = path;
 		gate_serve(call);
 		return respond(connection, call);
 	}
@@ -183,8 +219,10 @@ static void discard_body(int fd)
 static void on_answered(void *context, struct MHD_Connection *connection, void **state,
 			enum MHD_RequestTerminationCode why)
 {
-	const struct call *call = *state;
+	struct call *call = *state;
 
+	if (call && call->upload)
+		gate_upload_end(call);
 	if (call && call->is_body_unread)
 		discard_body(socket_of(connection));
 	if (call)

@@ -18,6 +18,10 @@ enum {
 	GATE_WRONG_KEYS_MS = 60000,
 	GATE_PLACES = 8, /* of each kind; the daemon has 48 for the gate and operators */
 	GATE_SLOW_READER_PLACES = 4,
+	GATE_UPLOAD_PLACES = 4,
+	GATE_UPLOAD_STEP = 64 * 1024, /* so much of an upload must arrive … */
+	GATE_UPLOAD_STEP_MS = 60000,  /* … in this time */
+	GATE_UPLOAD_STALL_S = 600,    /* for a volume that takes nothing of an upload */
 };
 
 /* A place is the right to use the daemon. Calls of one kind keep out none of another. */
@@ -28,6 +32,7 @@ enum gate_place {
 	GATE_SLOW_READER,
 	GATE_STREAM,
 	GATE_STREAM_READER,
+	GATE_UPLOAD,
 	GATE_PLACE_KINDS,
 };
 

@@ -12,18 +12,33 @@ noinst_LIBRARIES += %D%/libgate.a
 	%D%/daemon.c \
 	%D%/daemon.h \
 	%D%/dispatch.c \
+	%D%/fields.c \
+	%D%/fields.h \
 	%D%/limits.c \
 	%D%/limits.h \
+	%D%/list.c \
+	%D%/list.h \
 	%D%/openapi.c \
 	%D%/put_vm.c \
 	%D%/read.c \
 	%D%/read.h \
+	%D%/resource.c \
+	%D%/resource.h \
 	%D%/routes.c \
 	%D%/routes.h \
+	%D%/schemas.c \
+	%D%/schemas.h \
+	%D%/spec.c \
 	%D%/stamp.c \
 	%D%/stamp.h \
 	%D%/stream.c \
-	%D%/stream.h
+	%D%/stream.h \
+	%D%/upload.c \
+	%D%/upload.h
+nodist_%C%_libgate_a_SOURCES = %D%/record_schemas.c
+
+%D%/record_schemas.c: tools/make_schemas$(EXEEXT)
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && tools/make_schemas >$@.tmp && mv $@.tmp $@
 
 sbin_PROGRAMS += %D%/clusterd-gate
 %C%_clusterd_gate_SOURCES = %D%/http.c %D%/http.h %D%/main.c
@@ -44,8 +59,8 @@ endif
 dist_sysusers_DATA += %D%/sysusers.d/clusterd-gate.conf
 man8_MANS = doc/clusterd-gate.8
 
-EXTRA_DIST += %D%/README.md $(gate_filled:=.in)
-CLEANFILES += $(gate_filled)
+EXTRA_DIST += %D%/README.md $(gate_filled:=.in) tests/client
+CLEANFILES += $(gate_filled) %D%/record_schemas.c
 
 unit_tests += tests/unit/frontends/gate/test_gate
 tests_unit_frontends_gate_test_gate_LDADD = tests/unit/libunit.a $(GATE_LIBS) $(COMMON_EXT) $(GNUTLS_LIBS) \

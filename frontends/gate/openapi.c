@@ -6,13 +6,10 @@
 #include "base/mem.h"
 #include "frontends/gate/commands.h"
 #include "frontends/gate/routes.h"
+#include "frontends/gate/schemas.h"
 
 #define JSON "application/json"
-
-static json_t *schema(const char *type, const char *help)
-{
-	return json_pack("{ss ss*}", "type", type, "description", help);
-}
+#define OPTION_VALUE "string|number|Scalar[]"
 
 static json_t *closed_object(json_t *properties)
 {
@@ -25,93 +22,128 @@ static json_t *content(const char *help, const char *type, json_t *shape)
 	return json_pack("{ss s{s{so}}}", "description", help, "content", type, "schema", shape);
 }
 
-static json_t *reference(const char *name)
-{
-	return json_pack("{ss+}", "$ref", "#/components/responses/", name);
-}
-
-/* Small letters and digits, with one '_' for all between them. */
+/* "run vm disk add" becomes runVmDiskAdd. The caller frees it. */
 static char *identifier(const char *text)
 {
 	struct buf id = { 0 };
 
-	for (; *text; text++)
-		if (isalnum((unsigned char)*text))
-			buf_append_byte(&id, (uint8_t)tolower((unsigned char)*text));
-		else if (isalnum((unsigned char)text[1]))
-			buf_append_byte(&id, '_');
+	for (const uint8_t *at = (const uint8_t *)text; *at; at++) {
+		bool begins = id.len && !isalnum(at[-1]);
+
+		if (isalnum(*at))
+			buf_append_byte(&id, (uint8_t)(begins ? toupper(*at) : tolower(*at)));
+	}
 	return buf_steal_str(&id);
 }
 
-/* Returns the operation, borrowed. */
-static json_t *add_operation(json_t *paths, const char *method, const char *path,
-			     const char *summary, json_t *body, json_t *answer)
+/* Takes the body, which may be NULL. Returns the operation, borrowed. */
+static json_t *add_operation(json_t *paths, const struct route *route, json_t *body)
 {
-	_cleanup_(freep) char *key = identifier(method), *id = identifier(path);
-	json_t *operation = json_pack("{ss+ ss so* s[] s{so so}}", "operationId", key, id,
-				      "summary", summary, "requestBody",
-				      body ? content("the request", JSON, body) : NULL,
-				      "parameters", "responses", "200", answer, "default",
-				      reference("Error"));
+	_cleanup_(freep) char *key = identifier(route->method);
+	json_t *operation = json_pack("{ss ss so* s[] s{s{ss}}}", "operationId", route->id,
+				      "summary", route->summary, "requestBody", body, "parameters",
+				      "responses", "default", "$ref",
+				      "#/components/responses/Error");
 
-	if (!json_object_get(paths, path))
-		json_object_set_new(paths, path, json_object());
-	json_object_set_new(json_object_get(paths, path), key, operation);
+	if (!json_object_get(paths, route->path))
+		json_object_set_new(paths, route->path, json_object());
+	json_object_set_new(json_object_get(paths, route->path), key, operation);
 	return operation;
 }
 
-static void add_parameter(json_t *operation, const char *in, const char *name, json_t *shape)
+static void add_parameters(json_t *operation, const char *in, const struct route_field *field)
 {
-	json_array_append_new(json_object_get(operation, "parameters"),
-			      json_pack("{ss ss sb so}", "name", name, "in", in, "required",
-					strcmp(in, "path") == 0, "schema", shape));
+	for (; field && field->name; field++)
+		json_array_append_new(json_object_get(operation, "parameters"),
+			json_pack("{ss ss ss sb so}", "name", field->name, "in", in, "description",
+				  field->help, "required",
+				  field->required || strcmp(in, "path") == 0, "schema",
+				  gate_type_schema(field->type, NULL)));
+}
+
+static void add_condition(json_t *operation, const char *name, const char *help)
+{
+	add_parameters(operation, "header", FIELDS({ name, "string", help }));
+}
+
+static void add_header(json_t *response, const char *name, const char *type, const char *help)
+{
+	if (!json_object_get(response, "headers"))
+		json_object_set_new(response, "headers", json_object());
+	json_object_set_new(json_object_get(response, "headers"), name,
+			    json_pack("{ss so}", "description", help, "schema",
+				      gate_type_schema(type, NULL)));
+}
+
+/* Returns the response, borrowed. */
+static json_t *add_response(json_t *operation, const struct route *route, const char *status,
+			    const char *help)
+{
+	json_t *response =
+		content(help, route->type ?: JSON, gate_type_schema(route->answer, NULL));
+
+	if (*gate_field_type(route->query, "offset")) {
+		add_header(response, "X-Total-Count", "integer", "how many records match");
+		add_header(response, "Link", "string", "the next page, if there is one");
+	}
+	if (route->serve == gate_serve_vm || route->serve == gate_serve_spec ||
+	    route->serve == gate_serve_put_spec)
+		add_header(response, "ETag", "string", "the value for If-Match");
+	if (route->serve == gate_serve_feed)
+		json_object_set_new(json_object_get(response, "content"), "text/event-stream",
+				    json_object());
+	json_object_set_new(json_object_get(operation, "responses"), status, response);
+	return response;
 }
 
 static json_t *body_of_route(const struct route *route)
 {
-	json_t *properties;
+	bool is_required = true;
+	json_t *body, *shape;
 
-	if (!route->body)
-		return route->takes_any_body ? schema("object", "see operator.md") : NULL;
-	properties = json_object();
-	for (const struct route_field *field = route->body; field->name; field++)
-		json_object_set_new(properties, field->name, schema(field->type, field->help));
-	return closed_object(properties);
+	if (route->serve == gate_serve_upload) {
+		body = content("the file", "application/octet-stream",
+			       json_pack("{ss ss}", "type", "string", "format", "binary"));
+	} else if (route->takes_any_body) {
+		body = content("the request", JSON, gate_type_schema("any{}", "see operator.md"));
+	} else if (route->body) {
+		shape = gate_fields_schema(route->body);
+		json_object_set_new(shape, "additionalProperties", json_false());
+		is_required = json_array_size(json_object_get(shape, "required")) > 0;
+		body = content("the request", JSON, shape);
+	} else {
+		return NULL;
+	}
+	json_object_set_new(body, "required", json_boolean(is_required));
+	return body;
 }
 
-static void add_route(json_t *paths, const struct route *route)
+/* Returns the operation, borrowed. */
+static json_t *add_route(json_t *paths, const struct route *route, json_t *body)
 {
-	json_t *answer = content("operator.md describes the fields",
-				 route->type ?: JSON, json_object());
-	json_t *operation = add_operation(paths, route->method, route->path, route->summary,
-					  body_of_route(route), answer);
-	json_t *responses = json_object_get(operation, "responses");
+	json_t *operation = add_operation(paths, route, body);
 
-	if (strchr(route->path, '{'))
-		add_parameter(operation, "path", "name", schema("string", NULL));
-	for (const struct route_field *field = route->query; field && field->name; field++)
-		add_parameter(operation, "query", field->name, schema(field->type, field->help));
+	add_parameters(operation, "path", route->params);
+	add_parameters(operation, "query", route->query);
 	if (route->needs_no_key)
 		json_object_set_new(operation, "security", json_array());
-	if (route->serve == gate_serve_feed)
-		json_object_set_new(json_object_get(answer, "content"), "text/event-stream",
-				    json_object());
-	if (route->serve == gate_serve_change) {
-		add_parameter(operation, "header", "Idempotency-Key", schema("string", NULL));
-		json_object_set_new(responses, "202", reference("Begun"));
+	if (!route->created_by || *gate_field_type(route->query, "plan"))
+		add_response(operation, route, "200", route->created_by ? "the plan" : "success");
+	if (route->created_by)
+		add_header(add_response(operation, route, "201", "it was created"), "Location",
+			   "string", "the path of what was created");
+	if (*gate_field_type(route->query, "wait"))
+		add_header(add_response(operation, route, "202", "the operation is still running"),
+			   "Location", "string", "the path of the operation");
+	if (route->serve == gate_serve_change || route->serve == gate_serve_delete_vm)
+		add_condition(operation, "Idempotency-Key", "carry the request out only once");
+	if (route->serve == gate_serve_put_vm || route->serve == gate_serve_put_spec) {
+		add_condition(operation, "If-Match", "change the VM only if it has this ETag");
+		add_response(operation, route, "201", "the VM was added");
 	}
-	if (route->serve == gate_serve_put_vm) {
-		add_parameter(operation, "header", "If-Match", schema("string", NULL));
-		json_object_set_new(responses, "201", content("the VM was added",
-							      JSON, json_object()));
-		json_object_set_new(responses, "202", reference("Begun"));
-	}
-}
-
-static json_t *texts(const char *help)
-{
-	return json_pack("{ss ss so}", "type", "array", "description", help, "items",
-			 schema("string", NULL));
+	if (route->serve == gate_serve_put_spec)
+		add_condition(operation, "If-None-Match", "*: fail if the VM exists");
+	return operation;
 }
 
 static json_t *args_of_command(const json_t *command)
@@ -131,7 +163,7 @@ static json_t *args_of_command(const json_t *command)
 	json_array_foreach(json_object_get(command, "keys"), i, item)
 		buf_printf(&help, "\n- `%s=%s`: %s", field_text(item, "name"),
 			   field_text(item, "value"), field_text(item, "help"));
-	return texts(buf_str(&help));
+	return gate_type_schema("Value[]", buf_str(&help));
 }
 
 static json_t *options_of_command(const json_t *command)
@@ -146,9 +178,7 @@ static json_t *options_of_command(const json_t *command)
 			mem_printf("%s%s%s", value, *value ? ": " : "", field_text(option, "help"));
 
 		json_object_set_new(properties, field_text(option, "name"),
-				    *value && field_true(option, "repeats")
-					    ? texts(help)
-					    : schema(*value ? "string" : "boolean", help));
+				    gate_type_schema(*value ? OPTION_VALUE : "boolean", help));
 	}
 	return closed_object(properties);
 }
@@ -157,40 +187,26 @@ static void add_command(json_t *paths, const json_t *command)
 {
 	_cleanup_(freep) char *words = gate_command_path(command);
 	_cleanup_(freep) char *path = mem_printf("/v1/commands/%s", words);
+	_cleanup_(freep) char *phrase = mem_printf("run %s", words), *id = identifier(phrase);
+	const struct route route = { "POST", path, id, gate_serve_command,
+				     field_text(command, "brief"), "CommandResult" };
 	json_t *body = json_pack("{so so so}", "args", args_of_command(command), "options",
 				 options_of_command(command), "input",
-				 schema("string", "the command's standard input"));
-	json_t *operation = add_operation(paths, "POST", path, field_text(command, "brief"),
-					  closed_object(body), reference("Command"));
+				 gate_type_schema("string", "the command's standard input"));
+	json_t *operation =
+		add_route(paths, &route, content("the request", JSON, closed_object(body)));
 
 	json_object_set_new(operation, "description", json_string(field_text(command, "help")));
 	json_object_set_new(operation, "x-role", json_string(field_text(command, "role")));
 }
 
-static json_t *response(const char *help, json_t *properties)
-{
-	return content(help, JSON,
-		       json_pack("{ss so}", "type", "object", "properties", properties));
-}
-
 static json_t *components(void)
 {
-	json_t *error = json_pack("{so so so so}", "code", schema("string", "the kind of failure"),
-				  "text", schema("string", "human-readable text"), "message",
-				  schema("string", "the key that identifies the message"), "args",
-				  schema("object", "the values in the text"));
-	json_t *begun = json_pack("{so}", "op", schema("integer", "the id of the operation"));
-	json_t *command = json_pack("{so s{ss} so}", "exit", schema("integer",
-								    "the command's exit status"),
-				    "result", "description", "what --json prints", "said",
-				    schema("string", "human-readable text"));
+	json_t *error = content("the request failed", JSON, gate_type_schema("Failure", NULL));
 
-	return json_pack("{s{s{ss ss}} s{so so so}}", "securitySchemes", "key", "type", "http",
-			 "scheme", "bearer", "responses", "Error", response("the request failed",
-									    error),
-			 "Begun", response("the operation is still running; the Location header "
-					   "points to it", begun),
-			 "Command", response("the command has finished", command));
+	return json_pack("{s{s{ss ss}} s{so} so}", "securitySchemes", "key", "type", "http",
+			 "scheme", "bearer", "responses", "Error", error, "schemas",
+			 gate_schemas());
 }
 
 void gate_serve_openapi(struct call *call)
@@ -201,7 +217,7 @@ void gate_serve_openapi(struct call *call)
 
 	for (const struct route *route = gate_routes; route->method; route++)
 		if (route->serve != gate_serve_command)
-			add_route(paths, route);
+			add_route(paths, route, body_of_route(route));
 	json_array_foreach(json_object_get(described, "commands"), i, command)
 		if (field_true(command, "remote"))
 			add_command(paths, command);

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "api/json_field.h"
+#include "base/text.h"
 #include "frontends/gate/change.h"
 #include "frontends/gate/commands.h"
 #include "frontends/gate/daemon.h"
@@ -84,7 +85,8 @@ static int put_settings(struct put *put)
 		return 0;
 	changes = json_array();
 	json_object_foreach(set, key, value) {
-		const char *field = gate_command_field(put->described, "vm set", key);
+		const json_t *known = gate_command_key(put->described, "vm set", key);
+		const char *field = known ? field_text(known, "field") : key;
 
 		json_array_append_new(changes, json_pack("{ss sO}", "key", field, "value", value));
 	}
@@ -169,13 +171,59 @@ static int check_size(struct call *call, json_t *size)
 	return 0;
 }
 
+/* The daemon has a request of its own for sizes, so these keys move from "set" to "size". */
+static void move_to_size(struct call *call, const char *key, const char *text)
+{
+	bool is_memory = strcmp(key, "memory") == 0;
+	const char *field = is_memory ? "memory_mib" : "vcpus";
+	json_t *size = json_object_get(call->body, "size");
+	uint64_t number = 0;
+
+	if (is_memory ? text_parse_mib(text, &number) < 0
+		      : text_parse_uint(text, 1, UINT32_MAX, &number) < 0)
+		call_fail(call, "invalid", "'set.%s' must be %s: set a maximum in %s/spec", key,
+			  is_memory ? "one size, such as 4G" : "one number", call->path);
+	if (json_object_get(size, field))
+		call_fail(call, "bad-request", "send either 'set.%s' or 'size.%s'", key, field);
+	if (!size) {
+		size = json_object();
+		json_object_set_new(call->body, "size", size);
+	}
+	json_object_set_new(size, field, json_integer((json_int_t)number));
+}
+
+/* Leaves in "set" only the settings that the daemon knows as such, as text. */
+static int prepare_settings(struct call *call, const json_t *described)
+{
+	json_t *given = json_object_get(call->body, "set"), *set = json_object(), *value;
+	const char *key;
+
+	json_object_foreach(given, key, value) {
+		const char *form = field_text(gate_command_key(described, "vm set", key), "value");
+		_cleanup_(freep) char *text = gate_text_with_unit(value, form);
+
+		if (strcmp(key, "memory") == 0 || strcmp(key, "vcpus") == 0)
+			move_to_size(call, key, text);
+		else if (strcmp(key, "boot") == 0)
+			call_fail(call, "invalid", "'set' cannot change the boot order: set it in "
+				  "the definition, or in %s/spec", call->path);
+		else
+			json_object_set_new(set, key, json_string(text));
+	}
+	json_object_set_new(call->body, "set", set);
+	return call->error ? -EINVAL : 0;
+}
+
 void gate_serve_put_vm(struct call *call)
 {
-	json_t *size = json_object_get(call->body, "size");
 	json_auto_t *steps = json_object();
 	struct put put = { call, steps, gate_commands_describe(call) };
+	json_t *size;
 
-	if (!put.described || (size && check_size(call, size) < 0))
+	if (prepare_settings(call, put.described) < 0)
+		return;
+	size = json_object_get(call->body, "size");
+	if (size && check_size(call, size) < 0)
 		return;
 	if (gate_move_to(call, call->wait_s || size ? GATE_SLOW : GATE_QUICK) < 0)
 		return;

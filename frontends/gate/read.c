@@ -45,10 +45,7 @@ void gate_serve_read(struct call *call)
 	uint64_t id;
 
 	if (!call->name) {
-		json_t *request = json_pack("{ss}", "do", verb);
-
-		json_object_update(request, call->query);
-		call_write(call, gate_ask(call, request));
+		call_write(call, gate_ask(call, json_pack("{ss}", "do", verb)));
 	} else if (strcmp(verb, "operation") != 0) {
 		call_write(call, gate_read_named(call, verb, call->name));
 	} else if (text_parse_uint(call->name, 1, INT64_MAX, &id) == 0) {

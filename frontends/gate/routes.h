@@ -3,23 +3,23 @@
 #ifndef FRONTENDS_GATE_ROUTES_H
 #define FRONTENDS_GATE_ROUTES_H
 
-#include "frontends/gate/call.h"
-
-struct route_field {
-	const char *name; /* NULL ends the list */
-	const char *type; /* of JSON Schema */
-	const char *help;
-};
+#include "frontends/gate/fields.h"
 
 struct route {
 	const char *method; /* NULL ends the table */
-	const char *path;   /* {name} is one segment, {words} all the rest */
+	const char *path;   /* {words}, {id} and {label} are all the rest; others one segment */
+	const char *id;     /* of the operation in OpenAPI */
 	void (*serve)(struct call *call);
-	const char *verb; /* or command of the log */
 	const char *summary;
-	const struct route_field *query, *body;
-	const char *fixed; /* JSON: members of the command that the path implies */
-	const char *type;  /* of the answer, if that is not JSON */
+	const char *answer;  /* its type, as for a field */
+	const char *verb;    /* or command of the log */
+	const char *command; /* of clusterctl, with the options that it always gets */
+	const struct route_field *params, *query, *body; /* params: the variables of the path */
+	const char *fixed;  /* JSON: members of the command that the path implies */
+	const char *type;   /* of the answer, if that is not JSON */
+	const char *member; /* of the answer, which holds the list; NULL: the answer is the list */
+	const char *created_by; /* the field of the body or answer that names what it creates */
+	const char *created_in; /* the collection that has it afterwards; NULL: this path */
 	bool needs_no_key, takes_any_body;
 };
 
@@ -31,7 +31,9 @@ extern const struct route gate_routes[];
  */
 int gate_route_find(struct call *call);
 int gate_route_read(struct call *call);
-/* All from the request to the answer, or to the beginning of a stream. */
+/* Whether the body is a file, so that the call must be served before its body arrives. */
+bool gate_route_is_upload(const struct call *call);
+/* All from the request to the answer, or to the beginning of a stream or an upload. */
 void gate_serve(struct call *call);
 
 /* read.c */
@@ -44,6 +46,19 @@ void gate_serve_health(struct call *call);
 void gate_serve_change(struct call *call);
 void gate_serve_put_setting(struct call *call);
 void gate_serve_put_vm(struct call *call);
+/* list.c */
+void gate_serve_list(struct call *call);
+void gate_serve_item(struct call *call);
+void gate_serve_points(struct call *call);
+void gate_serve_point(struct call *call);
+/* resource.c */
+void gate_serve_run(struct call *call);
+void gate_serve_backup(struct call *call);
+void gate_serve_delete_vm(struct call *call);
+/* spec.c, upload.c */
+void gate_serve_spec(struct call *call);
+void gate_serve_put_spec(struct call *call);
+void gate_serve_upload(struct call *call);
 /* stream.c */
 void gate_serve_feed(struct call *call);
 void gate_serve_request(struct call *call);

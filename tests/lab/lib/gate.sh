@@ -35,6 +35,8 @@ start_gates() { # NODE...
 	done
 }
 
+need_validator() { /usr/bin/python3 -c 'import jsonschema' 2>/dev/null || skip "needs apt install python3-jsonschema"; }
+
 gate_health_is() { # NODE STATUS
 	lab exec "$1" curl -sS --noproxy '*' --cacert "$gate_dir/cert.pem" -o /dev/null -w '%{http_code}\n' \
 		"https://10.77.0.${1#n}:16526/healthz" | tee /dev/stderr | grep -x "$2" >/dev/null

@@ -4,13 +4,14 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
+import re
 import socket
 import subprocess
 import time
 import unittest
 from typing import Any
 
-from gate_client import CONTEXT, FOLDER, KEYS, PATIENCE_S, PORT, fetch
+from gate_client import CONTEXT, FOLDER, KEYS, PATIENCE_S, PORT, GateTest, fetch, next_data
 
 STREAM = "text/event-stream"
 SETTING = "/v1/settings/vm.stop_timeout_s"
@@ -19,10 +20,6 @@ VM = "/v1/vms/web1"
 
 def clusterctl(*args: str) -> Any:
     return json.loads(subprocess.check_output(["clusterctl", *args, "--json"]))
-
-
-def next_data(stream: http.client.HTTPResponse) -> Any:
-    return json.loads(next(line for line in stream if line.startswith(b"data: "))[6:])
 
 
 def await_stream(key: str = "reader") -> http.client.HTTPResponse:
@@ -34,14 +31,7 @@ def await_stream(key: str = "reader") -> http.client.HTTPResponse:
     return stream
 
 
-class Paths(unittest.TestCase):
-    def expect(self, status: int, call: str, body: Any = None, **more: Any) -> Any:
-        with fetch(call, body, **more) as response:
-            content = response.read()
-        self.assertEqual(response.status, status, (call, content[:500]))
-        self.headers = response.headers
-        return json.loads(content) if response.headers["Content-Type"] == "application/json" else content
-
+class Paths(GateTest):
     def test_all_that_openapi_names(self) -> None:
         paths = self.expect(200, "GET /v1/openapi.json", key="reader")["paths"]
         ids = [operation["operationId"] for path in paths.values() for operation in path.values()]
@@ -50,7 +40,8 @@ class Paths(unittest.TestCase):
         self.assertNotIn("/v1/commands/vm/screen", paths)
         for path in paths:
             if "get" in paths[path]:
-                self.expect(404 if "{" in path else 200, "GET " + path.format(name="none"), key="reader")
+                self.expect(404 if "{" in path else 200, "GET " + re.sub(r"{\w+}", "none", path),
+                            key="administrator" if path.startswith("/v1/keys") else "reader")
         self.assertIn(b"# TYPE clusterd_", self.expect(200, "GET /metrics", key="reader"))
 
     def test_bad_requests(self) -> None:
@@ -85,7 +76,7 @@ class Paths(unittest.TestCase):
         self.assertEqual(self.expect(200, "POST /v1/commands/node/show", {"args": ["n2"]}, key="reader")["result"]["id"], 2)
         self.expect(404, "POST /v1/commands/vm/show", {"args": ["none"]})
         self.expect(422, "POST /v1/commands/vm/show")
-        self.expect(404, "POST /v1/commands/token")
+        self.expect(404, "POST /v1/commands/join")
         self.expect(403, "POST /v1/commands/node/set", {"args": ["n2", "failure_domain=a"]}, key="operator")
         self.expect(200, "POST /v1/commands/node/set?plan=1", {"args": ["n2", "failure_domain=a"]})
         self.assertNotEqual(self.expect(200, "GET /v1/nodes/n2")["failure_domain"], "a")
@@ -153,8 +144,20 @@ class Paths(unittest.TestCase):
         for steps in (["definition", "wanted"], []):
             self.assertEqual(list(self.expect(200, f"PUT {VM}?wait=100", {**vm, "wanted": "running"})["steps"]), steps)
 
+    def check_real_types(self) -> None:
+        typed = {"set": {"tags": ["c", "d"], "balance": False, "stop_timeout": 70, "max_cpu_wait": 40, "vcpus": 1, "memory": 96}}
+        self.assertEqual(list(self.expect(200, f"PUT {VM}", typed)["steps"]), ["set"])
+        vm = self.expect(200, f"GET {VM}")
+        self.assertEqual([vm[key] for key in ("tags", "no_balance", "stop_timeout_s", "max_cpu_wait")], [["c", "d"], True, 70, 40])
+        self.assertEqual(list(self.expect(200, f"PUT {VM}?plan=1", {"set": {"memory": "1G"}})["steps"]), ["size"])
+        self.expect(422, f"PUT {VM}", {"set": {"memory": "1G/2G"}})
+        self.assertIn("set.tags", self.expect(400, f"PUT {VM}", {"set": {"tags": ["a,b"]}})["text"])
+        self.assertTrue(self.expect(200, f"PUT {SETTING}?plan=1", {"value": 3})["changed"])
+        self.expect(200, "POST /v1/commands/vm/add?plan=1", {"args": ["new"], "options": {"cpus": 1, "memory": 64, "disk": ["shared:16M"]}})
+
     def test_vm(self) -> None:
         self.add_vm()
+        self.check_real_types()
         move = {"to": "n2" if self.expect(200, f"GET {VM}")["owner_name"] == "n1" else "n1"}
         self.expect(403, f"POST {VM}/move", move, key="reader")
         once = {"key": "operator", "Idempotency_Key": str(time.time())}

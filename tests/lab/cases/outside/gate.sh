@@ -4,6 +4,7 @@
 # set: more
 . "$lab_home/lib/gate.sh"
 
+need_validator
 start_gates n1 n2
 refused 1 "refusing to run as root" lab exec n1 "$gate_dir/gate/clusterd-gate" --tls "$gate_dir"
 guests+=(web1)

@@ -4,8 +4,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "api/json_field.h"
 #include "frontends/gate/commands.h"
+#include "frontends/gate/list.h"
+#include "frontends/gate/resource.h"
 #include "frontends/gate/routes.h"
+#include "frontends/gate/schemas.h"
 #include "frontends/gate/stamp.h"
 #include "tests/unit/unit.h"
 
@@ -88,7 +92,10 @@ static void test_command_line(void)
 		  "['vm', 'add', '--set=a=1', '--set=-b', '--no-wait', '--']" },
 		{ "{'options': {'socket': 'x'}}" },
 		{ "{'options': {'stopped': 'no'}}" },
-		{ "{'options': {'set': [1]}}" },
+		{ "{'options': {'set': [1], 'timeout': 5}, 'args': [2, true, ['a', 'b']]}",
+		  "['vm', 'add', '--set=1', '--timeout=5s', '--', '2', 'yes', 'a,b']" },
+		{ "{'options': {'set': [{}]}}" },
+		{ "{'options': {'timeout': true}}" },
 		{ "{'args': [null]}" },
 		{ "{}", NULL, true }, /* without --plan it would be carried out */
 	};
@@ -104,6 +111,127 @@ static void test_command_line(void)
 		call->plan = cases[i].plan;
 		line = gate_command_line(call, command);
 		CU_ASSERT(expected ? json_equal(line, expected) : !line && call->error);
+	}
+}
+
+static struct call *call_to(const char *method, const char *path, const char *query,
+			    const char *body)
+{
+	json_auto_t *given = parse(query), *json = parse(body);
+	_cleanup_(freep) char *text = json_dumps(json, 0);
+	struct call *call = call_new();
+
+	call->method = method;
+	call->path = path;
+	json_object_update(call->query, given);
+	buf_append_str(&call->input, text);
+	CU_ASSERT_FATAL(gate_route_find(call) == 0);
+	gate_route_read(call);
+	return call;
+}
+
+static void test_resource_lines(void)
+{
+	static const struct {
+		const char *method, *path, *query, *body, *line, *input;
+	} cases[] = {
+		{ "DELETE", "/v1/images/v:iso/a.iso", "{'plan': '1'}", "{}",
+		  "['image', 'remove', '--yes', '--plan', '--', 'v:iso/a.iso']" },
+		{ "DELETE", "/v1/vms/a/restore-points/--all", "{'plan': '0'}", "{}",
+		  "['vm', 'backup', 'remove', '--yes', '--', 'a', '--all']" },
+		{ "POST", "/v1/vms/a/snapshots", "{'wait': '0'}", "{'name': 's', 'freeze': false}",
+		  "['vm', 'snapshot', 'add', '--no-wait', '--no-freeze', '--', 'a', 's']" },
+		{ "PATCH", "/v1/fence-devices/f", "{}",
+		  "{'nodes': {'a': '', 'b': '2'}, 'params': {'p': 3}, 'secrets': {'s': 'x=y'}}",
+		  "['fence', 'set', '--test-first', '--node=a', '--node=b=2', '--secret-stdin', "
+		  "'--', 'f', 'p=3']", "s=x=y\n" },
+		{ "PATCH", "/v1/channels/c", "{}", "{'secrets': {'token': 'a\\nurl=b'}}" },
+		{ "PATCH", "/v1/channels/c", "{}", "{'params': {'a=b': 'c'}}" },
+		{ "PATCH", "/v1/channels/c", "{}", "{'params': {'to': null}}" },
+		{ "POST", "/v1/channels", "{}", "{'kind': 'mail'}" },
+		{ "POST", "/v1/volumes", "{}", "{'name': 'v', 'nodes': ['a,b']}" },
+		{ "PUT", "/v1/rules/apart/db", "{}", "{'vms': [1]}" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(call_freep) struct call *call =
+			call_to(cases[i].method, cases[i].path, cases[i].query, cases[i].body);
+		_cleanup_(gate_line_free) struct resource_line line = { 0 };
+		json_auto_t *expected = parse(cases[i].line ?: ""), *args = NULL;
+
+		if (!call->error && gate_line_make(call, &line) == 0)
+			args = gate_line_args(&line);
+		CU_ASSERT(cases[i].line ? json_equal(args, expected) : !args);
+		CU_ASSERT_STRING_EQUAL(buf_str(&line.input), cases[i].input ?: "");
+	}
+}
+
+static void test_pages(void)
+{
+	static const struct {
+		const char *query, *total, *link;
+		size_t count;
+	} cases[] = {
+		{ "{}", "3", "", 3 },
+		{ "{'limit': '3'}", "3", "", 3 },
+		{ "{'tag': 'a&b', 'limit': '1'}", "2",
+		  "</v1/vms?offset=1&tag=a%26b&limit=1>; rel=\"next\"", 1 },
+		{ "{'template': '1'}", "1", "", 1 },
+		{ "{'offset': '2', 'limit': '9223372036854775807'}", "3", "", 1 },
+		{ "{'offset': '9'}", "3", "", 0 },
+		{ "{'limit': '0'}", "", "", 0 },
+	};
+	json_auto_t *vms = parse("[{'tags': ['a&b']}, {'tags': ['a'], 'is_template': true}, "
+				 "{'tags': ['c', 'a&b'], 'is_template': false}]");
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(call_freep) struct call *call =
+			call_to("GET", "/v1/vms", cases[i].query, "{}");
+		json_auto_t *page = gate_list_page(call, vms);
+
+		CU_ASSERT_EQUAL(json_array_size(page), cases[i].count);
+		CU_ASSERT(field_is(call->answer_headers, "X-Total-Count", cases[i].total));
+		CU_ASSERT(field_is(call->answer_headers, "Link", cases[i].link));
+	}
+}
+
+static void check_references(const json_t *schemas, json_t *json)
+{
+	const char *name = strrchr(field_text(json, "$ref"), '/'), *key;
+	json_t *part;
+	size_t i;
+
+	CU_ASSERT(!name || json_object_get(schemas, name + 1));
+	json_object_foreach(json, key, part)
+		check_references(schemas, part);
+	json_array_foreach(json, i, part)
+		check_references(schemas, part);
+}
+
+/* A filter on a field that its records lack would match nothing, and say nothing. */
+static void check_filters(const json_t *schemas, const struct route *route,
+			  const struct route_field *field)
+{
+	const char *type = route->member ? "VolumeFile" : route->answer;
+	const json_t *record = json_object_getn(schemas, type, strcspn(type, "["));
+
+	for (; field && field->name; field++)
+		CU_ASSERT(field->use != AS_FILTER ||
+			  json_object_get(json_object_get(record, "properties"),
+					  field->target ?: field->name));
+}
+
+static void test_schemas(void)
+{
+	json_auto_t *schemas = gate_schemas();
+
+	check_references(schemas, schemas);
+	for (const struct route *route = gate_routes; route->method; route++) {
+		json_auto_t *answer = gate_type_schema(route->answer, NULL);
+
+		check_references(schemas, answer);
+		check_filters(schemas, route, route->params);
+		check_filters(schemas, route, route->query);
 	}
 }
 
@@ -163,4 +291,6 @@ static void test_arrival(void)
 
 UNIT_MAIN("gate", { "routes", test_routes }, { "key is needed", test_key_is_needed },
 	  { "command line", test_command_line }, { "wrong keys", test_wrong_keys },
-	  { "places", test_places }, { "arrival", test_arrival }, { "stamp", test_stamp })
+	  { "places", test_places }, { "arrival", test_arrival }, { "stamp", test_stamp },
+	  { "resource lines", test_resource_lines }, { "pages", test_pages },
+	  { "schemas", test_schemas })
