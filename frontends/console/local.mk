@@ -1,64 +1,38 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The web console, an add-on of Cockpit. Nothing is built; "links" adds noVNC.
+# The web console, an add-on of Cockpit. Only "make console" and "make dist" bundle it, so all else needs no Node.js.
 
-consoledir = $(datadir)/cockpit/clusterd
-dist_console_DATA = %D%/index.html %D%/main.js %D%/manifest.json %D%/style.css
+console_home = $(datadir)/cockpit/clusterd
 
-console_dialogsdir = $(consoledir)/dialogs
-dist_console_dialogs_DATA = \
-	%D%/dialogs/channel.js \
-	%D%/dialogs/command.js \
-	%D%/dialogs/dialog.js \
-	%D%/dialogs/effects.js \
-	%D%/dialogs/fields.js \
-	%D%/dialogs/outcome.js \
-	%D%/dialogs/risks.js \
-	%D%/dialogs/vm_import.js \
-	%D%/dialogs/vm_move.js \
-	%D%/dialogs/vm_new.js \
-	%D%/dialogs/vm_settings.js
+.PHONY: console console-dist
+console:
+	$(AM_V_GEN)$(srcdir)/%D%/bundle %D%
 
-console_guestdir = $(consoledir)/guest
-dist_console_guest_DATA = \
-	%D%/guest/keys.js \
-	%D%/guest/screen.js \
-	%D%/guest/serial.js \
-	%D%/guest/terminal.js
+dist-hook: console-dist
+console-dist:
+	$(srcdir)/%D%/bundle "$(distdir)/%D%"
 
-console_libdir = $(consoledir)/lib
-dist_console_lib_DATA = \
-	%D%/lib/advice.js \
-	%D%/lib/daemon.js \
-	%D%/lib/density.js \
-	%D%/lib/dom.js \
-	%D%/lib/elsewhere.js \
-	%D%/lib/graph.js \
-	%D%/lib/jobs.js \
-	%D%/lib/model.js \
-	%D%/lib/parts.js \
-	%D%/lib/vm_search.js \
-	%D%/lib/words.js
+install-data-hook:
+	@if test -d %D%/dist || test -d $(srcdir)/%D%/dist; then \
+		$(srcdir)/%D%/bundle %D% && $(MKDIR_P) "$(DESTDIR)$(console_home)" && \
+		$(INSTALL_DATA) %D%/dist/* "$(DESTDIR)$(console_home)"; \
+	else \
+		echo 'The web console is not installed, because it was not built. To add it, run: make console install'; \
+	fi
 
-console_viewsdir = $(consoledir)/views
-dist_console_views_DATA = \
-	%D%/views/backups.js \
-	%D%/views/cluster.js \
-	%D%/views/drain.js \
-	%D%/views/events.js \
-	%D%/views/health.js \
-	%D%/views/incidents.js \
-	%D%/views/nodes.js \
-	%D%/views/patching.js \
-	%D%/views/recommendations.js \
-	%D%/views/settings.js \
-	%D%/views/soak.js \
-	%D%/views/validate.js \
-	%D%/views/vm.js \
-	%D%/views/vm_hardware.js \
-	%D%/views/vms.js \
-	%D%/views/volumes.js
+uninstall-hook:
+	rm -rf "$(DESTDIR)$(console_home)"
+
+# A build inside a tarball's sources keeps the bundle that came with them.
+clean-local:
+	test $(srcdir) = . || rm -rf %D%/dist
 
 picturesdir = $(docdir)/pictures
-dist_pictures_DATA = doc/pictures/console-overview.png doc/pictures/console-move.png doc/pictures/console-incident.png
+dist_pictures_DATA = \
+	doc/pictures/console-hardware.png \
+	doc/pictures/console-incident.png \
+	doc/pictures/console-move.png \
+	doc/pictures/console-overview.png \
+	doc/pictures/console-vm.png
 
-EXTRA_DIST += %D%/README.md %D%/links %D%/package.json %D%/records.d.ts tests/console
+EXTRA_DIST += %D%/.npmrc %D%/README.md %D%/bundle %D%/bundle.js %D%/index.html %D%/links %D%/manifest.json
+EXTRA_DIST += %D%/modules %D%/package.json %D%/package-lock.json %D%/src %D%/tsconfig.json tests/console

@@ -52,7 +52,9 @@ class Session {
   constructor(page) {
     this.page = page;
     this.body = page.frameLocator("iframe[name$='/clusterd']").locator("body");
-    this.dialog = this.body.locator("dialog");
+    this.main = this.body.locator("main");
+    this.dialog = this.body.locator("[role=dialog]");
+    this.tasks = this.body.locator(".tasks");
     page.setDefaultTimeout(LIMIT_MS);
     page.on("websocket", socket => socket.on("framesent", frame => this.sent.push(String(frame.payload))));
     // Cockpit's own pages complain of the services that a lab lacks.
@@ -79,31 +81,50 @@ class Session {
   node = name => this.body.getByRole("region", { name: `Node ${name}` });
   tile = (vm, node) => this.node(node).getByRole("link", { name: `${vm}: running` });
 
-  async fill(values) {
+  panel = name => this.main.getByRole("region", { name, exact: true });
+  device = name => this.dialog.getByRole("group", { name, exact: true });
+  choose = name => this.body.getByRole("menuitem", { name, exact: true }).click();
+
+  async more(name) {
+    await this.button("More").click();
+    await this.choose(name);
+  }
+
+  async close() {
+    await this.button("Close", this.dialog).click();
+  }
+
+  async fill(values, within = this.dialog) {
     for (const [name, value] of Object.entries(values)) {
-      const field = this.dialog.getByLabel(name, { exact: true });
+      const field = within.getByLabel(name, { exact: true });
       if (typeof value === "boolean") await field.setChecked(value);
       else if (await field.evaluate(element => element.tagName === "SELECT")) await field.selectOption(value);
       else await field.fill(value);
     }
   }
 
-  /** Waits for the note of a success, and dismisses it. */
+  /** Waits for the note of a success, dismisses it, and returns its text. */
   async succeeds() {
-    const result = this.body.locator(".notes .good, .notes .bad, dialog .bad").first();
-    assert.match(await result.innerText(), /: done/);
-    await this.button("Dismiss", result).click();
+    const result = this.body.locator(".notes > :is(.good, .warn, .bad), .forecast .notice.bad").first();
+    const text = await result.innerText();
+    assert.match(text, /: (done|started)/);
+    // A dialog may still cover the note, and the note may fade by itself.
+    await result.evaluateAll(([note]) => note?.querySelector("[aria-label=Dismiss]").click());
+    return text;
   }
 
   async confirm(verb) {
-    await this.button(verb, this.dialog).click();
-    await this.succeeds();
+    const refusal = this.dialog.locator(".forecast .notice.bad");
+    await this.dialog.locator("[type=submit]:enabled").or(refusal).first().waitFor();
+    assert.deepEqual(await refusal.allInnerTexts(), []);
+    await this.button(verb, this.dialog.locator(".foot")).click();
+    return this.succeeds();
   }
 
   /** The button is red, and waits for the right name. */
   async confirmByName(verb, name) {
     await this.fill({ [`Type ${name} to confirm`]: `${name}x` });
-    assert(await this.dialog.locator("button.danger").isDisabled());
+    assert(await this.dialog.locator("button.pf-m-danger").isDisabled());
     await this.fill({ [`Type ${name} to confirm`]: name });
     await this.shot(`confirm-${verb}`);
     await this.confirm(verb);
@@ -113,11 +134,11 @@ class Session {
   async act(text, values = {}, { within = this.body, verb = text } = {}) {
     await this.button(text, within).click();
     await this.fill(values);
-    await this.confirm(verb);
+    return this.confirm(verb);
   }
 
   async shot(name) {
-    if (shots) await this.page.screenshot({ path: `${shots}/${name.replaceAll("/", "-")}.png` });
+    if (shots) await this.body.screenshot({ path: `${shots}/${name.replaceAll("/", "-")}.png` });
   }
 
   /** axe-core finds nothing in light or dark, and the view fits a phone. */
@@ -126,7 +147,9 @@ class Session {
     if (!await frame.evaluate(() => "axe" in window)) await frame.evaluate(require("axe-core").source);
     for (const isDark of [true, false]) {
       const found = await frame.evaluate(async dark => {
-        document.documentElement.classList.toggle("dark", dark);
+        window.localStorage.setItem("shell:style", dark ? "dark" : "light");
+        window.dispatchEvent(new window.Event("storage"));
+        for (const fading of document.getAnimations().filter(one => one.effect.getTiming().iterations === 1)) fading.finish();
         const options = { resultTypes: ["violations"], preload: false, ...dark && { runOnly: ["color-contrast"] } };
         return (await window.axe.run(options)).violations.map(rule => `${rule.id} at ${rule.nodes[0].html}`);
       }, isDark);
@@ -135,14 +158,16 @@ class Session {
     }
     await this.page.setViewportSize({ width: 390, height: 800 });
     await frame.waitForFunction(() => window.innerWidth <= 390);
-    if (await frame.evaluate(() => document.documentElement.scrollWidth > window.innerWidth)) this.faults.push(`${name}: too wide`);
+    const isTooWide = () => [...document.querySelectorAll("html, main, .body")].some(box => box.scrollWidth > box.clientWidth);
+    if (await frame.evaluate(isTooWide)) this.faults.push(`${name}: too wide`);
     await this.shot(`${name}-phone`);
     await this.page.setViewportSize(DESKTOP);
   }
 }
 
 export async function open(server) {
-  const context = await browser.newContext({ viewport: DESKTOP, permissions: ["clipboard-read", "clipboard-write"] });
+  const permissions = ["clipboard-read", "clipboard-write"];
+  const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", permissions });
   const session = new Session(await context.newPage());
   sessions.push(session);
   context.on("request", request => {
@@ -172,6 +197,10 @@ export async function steps(all) {
       await session?.page.keyboard.press("Escape");
     }
   }
+  await closeBrowser();
+}
+
+export async function closeBrowser() {
   await browser.close();
   process.exit();
 }

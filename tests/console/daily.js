@@ -2,8 +2,8 @@
 // An administrator's day. It begins with web1 on n1 and db1 on n2, and with the users of tests/lab/lib/console.sh.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { EFFECTS } from "../../frontends/console/dialogs/effects.js";
 import { DESKTOP, ctl, farCtl, lab, open, serve, steps, until } from "./browser.js";
+import { load } from "./sources.js";
 
 const HOSTILE = "<b id=planted>bold</b> 'a' \"b\" $(c)";
 const ui = await open(await serve("n1", "alice"));
@@ -11,7 +11,8 @@ const { keyboard } = ui.page;
 const vm = name => ctl("vm", "show", name);
 const firstDisk = name => vm(name).essence.disks.find(disk => !disk.cdrom);
 const hasFocus = locator => locator.evaluate(element => element === document.activeElement);
-const more = () => ui.body.locator("summary", { hasText: /^More$/ }).click();
+const VIEWS = ["", "vms", "nodes", "nodes/n1", "volumes", "volumes/shared", "networks", "backups", "backups/points", "rules", "balancing",
+  "events", "events/operations", "validate", "settings"];
 
 async function pressByKeyboard(locator) {
   await until("it is enabled", () => locator.isEnabled());
@@ -34,13 +35,13 @@ await steps({
 
   async "a move by keyboard alone is recorded with the user's name"() {
     await pressByKeyboard(ui.tile("web1", "n3"));
-    await pressByKeyboard(ui.button("Move"));
+    await pressByKeyboard(ui.button("Migrate"));
     await ui.sees("Best node");
     await keyboard.press("ArrowDown");
     await ui.sees("vm migrate web1 n1");
     await ui.sees(/would/, ui.dialog.locator(".notice"));
     await ui.audit("move");
-    await pressByKeyboard(ui.button("Move", ui.dialog));
+    await pressByKeyboard(ui.button("Migrate", ui.dialog));
     await ui.succeeds();
     assert.equal(vm("web1").owner_name, "n1");
     await ui.go("vms/web1/events");
@@ -51,14 +52,15 @@ await steps({
     ctl("settings", "set", "migration.bandwidth_mib_s", "2");
     await ui.go("");
     await ui.tile("web1", "n1").dragTo(ui.node("n3"));
-    await ui.button("Move", ui.dialog).click();
+    await ui.button("Migrate", ui.dialog).click();
     await until("progress", () => ui.node("n3").getByRole("progressbar").evaluate(bar => bar.value > 0));
     await ui.page.mouse.move(0, 0);
     await ui.audit("moving");
+    await ui.sees("Live migration of web1", ui.tasks);
     await ui.go("vms/web1");
-    await ui.button("Cancel move").click();
-    await ui.button("Cancel move", ui.dialog).click();
-    for (const text of ["Cancel move: web1: done", "Move web1: "])
+    await ui.button("Cancel migration").click();
+    await ui.button("Cancel migration", ui.dialog).click();
+    for (const text of ["Cancel migration: web1: done", "Migrate web1: failed"])
       await ui.button("Dismiss", ui.body.locator(".notes .notice", { hasText: text })).click();
     assert.equal(vm("web1").owner_name, "n1");
   },
@@ -67,9 +69,9 @@ await steps({
     await ui.go("settings");
     await ui.body.getByLabel("Search settings").fill("bandwidth");
     await ui.button("Change", ui.row("migration.bandwidth_mib_s")).click();
-    await ui.fill({ Value: "-fast" });
+    await ui.fill({ Value: "99999999" });
     await ui.button("Save").click();
-    await ui.dialog.locator(".bad").waitFor();
+    await ui.dialog.locator(".notice.bad").waitFor();
     await ui.fill({ Value: "0" });
     await ui.sees(/would change from 2 .*to 0/);
     await ui.confirm("Save");
@@ -77,7 +79,7 @@ await steps({
 
   async "the drain wizard goes on after a reload"() {
     await ui.go("");
-    await ui.node("n2").getByRole("link", { name: "Drain" }).click();
+    await ui.button("Drain", ui.node("n2")).click();
     await ui.sees("live migration", ui.row("db1"));
     await ui.audit("drain");
     await ui.button("Drain n2").click();
@@ -114,11 +116,11 @@ await steps({
   async "settings of a VM: a refusal comes first, and markup stays text"() {
     await ui.go("vms/web1");
     await ui.button("Settings").click();
-    await ui.fill({ Memory: "much" });
-    await ui.dialog.locator(".bad").waitFor();
+    await ui.fill({ Tags: "<b>" });
+    await ui.dialog.locator(".notice.bad").waitFor();
     assert(await ui.button("Save").isDisabled());
     await ui.audit("vm-settings");
-    await ui.fill({ Memory: "96M", Notes: HOSTILE, Tags: "shop", Priority: "high" });
+    await ui.fill({ Notes: HOSTILE, Tags: "shop", Priority: "high" });
     await ui.confirm("Save");
     await ui.sees(HOSTILE);
     assert.deepEqual([vm("web1").notes, vm("web1").priority], [HOSTILE, "high"]);
@@ -128,7 +130,7 @@ await steps({
     await ui.go("vms/db1/serial");
     await until("the guest calculates", async () => {
       await keyboard.type("\necho sum-$((40+2))\n");
-      return (await ui.body.locator(".terminal").innerText()).includes("sum-42");
+      return (await ui.body.locator(".xterm-rows").innerText()).includes("sum-42");
     });
     await ui.audit("serial");
     await keyboard.press("Shift+Escape");
@@ -137,17 +139,18 @@ await steps({
 
   async "an edit that waits allows a snapshot, and is applied or discarded; a CD is changed"() {
     const inDrive = () => vm("db1").essence.disks.find(disk => disk.cdrom).source;
-    const change = () => ui.row("CD drive").getByText("Change", { exact: true }).click();
     await ui.go("vms/db1/hardware");
     await ui.button("Insert CD").click();
-    await ui.fill({ Image: "shared:none.iso" });
-    await ui.sees(/none.iso does not exist/);
-    await ui.fill({ Image: "shared:installer.iso" });
+    await ui.dialog.locator("[value='shared:gone.iso']").waitFor({ state: "attached" });
+    lab(["exec", "n1", "rm", "/clusterstorage/gone.iso"]);
+    await ui.fill({ ISO: "shared:gone.iso" });
+    await ui.sees(/gone.iso does not exist/);
+    await ui.fill({ ISO: "shared:installer.iso" });
     await ui.sees(/a drive cannot be added to a running guest/);
     await ui.audit("insert-cd");
     await ui.confirm("Insert CD");
     await ui.sees("At its next start");
-    await until("the edit is announced once", async () => await ui.body.getByText(/next start/).count() === 1);
+    await until("the edit is announced once", async () => await ui.main.getByText(/next start/).count() === 1);
     await ui.audit("pending");
     await ui.go("vms/db1/snapshots");
     await ui.act("Take snapshot");
@@ -155,15 +158,12 @@ await steps({
     await ui.act("Restart to apply", {}, { verb: "Restart" });
     assert.deepEqual([vm("db1").state, vm("db1").pending_restart], ["running", false]);
     await ui.go("vms/db1/hardware");
-    await change();
-    await ui.shot("drive-menu");
     await ui.act("Eject");
     assert.equal(inDrive(), "");
-    await change();
-    await ui.act("Insert CD", { Image: "shared:installer.iso" }, { within: ui.row("CD drive") });
+    await ui.act("Insert CD", { ISO: "shared:installer.iso" }, { within: ui.row("CD drive") });
     assert.equal(inDrive(), "/clusterstorage/installer.iso");
-    await ui.act("Boot order", { "Boot order": "cdrom,vda" }, { verb: "Save" });
-    await ui.act("Resize", { Memory: "192M" }, { verb: "Save" });
+    await ui.act("Edit hardware", { "Boot order": "network", "Memory": "192" }, { verb: "Save" });
+    await ui.sees("96 MiB → 192 MiB", ui.panel("Machine"));
     await ui.act("Discard");
     assert.deepEqual([vm("db1").essence.memory_mib, vm("db1").pending_restart], [96, false]);
   },
@@ -173,11 +173,11 @@ await steps({
     await ui.go("vms/db1");
     await ui.sees("apart: pair");
     await ui.sees(/web1.*apart=pair/, ui.row(vm("web1").owner_name));
-    await ui.button("Move").click();
+    await ui.button("Migrate").click();
     await ui.sees(/web1.*apart=pair/, ui.dialog);
     assert(await ui.dialog.getByRole("radio", { name: /apart=pair/ }).isDisabled());
     await ui.shot("rule");
-    await ui.button("Cancel").click();
+    await ui.close();
     ctl("node", "drain", "n3");
     await ui.go("");
     await ui.sees(/(no other node could run it|nowhere to restart).*apart=pair/, ui.body.locator(".health"));
@@ -193,8 +193,10 @@ await steps({
     await ui.button("New VM").click();
     assert(await hasFocus(ui.dialog.getByLabel("Name", { exact: true })));
     await ui.page.setViewportSize(DESKTOP);
-    await ui.fill({ "Name": "fresh", "Memory (GiB)": "0.125", "Virtual CPUs": "1", "Disk (GiB)": "16M",
-      "Install from": "installer.iso (shared)", "Network": "br0 (bridge)", "Firmware": "bios" });
+    await ui.fill({ "Name": "fresh", "Memory": "0.125", "Virtual CPUs": "1", "Size": "16", "Unit of Size": "MiB",
+      "ISO": "shared:installer.iso", "Network": "br0" });
+    await ui.button("Backups, tags, rules and firmware").click();
+    await ui.fill({ Firmware: "bios" });
     await ui.audit("new-vm");
     await ui.confirm("Create VM");
     const { memory_mib: memory, disks, nics } = vm("fresh").essence;
@@ -206,7 +208,7 @@ await steps({
     await screenShowsText();
     const to = vm("fresh").owner_name === "n1" ? "n2" : "n1";
     ctl("vm", "migrate", "fresh", to);
-    await ui.sees(`on ${to}`);
+    await ui.sees(`on ${to}`, ui.main.locator(".heading"));
     await screenShowsText();
     await ui.audit("screen");
     lab(["exec", to, "virsh", "qemu-monitor-command", "fresh", "--hmp", "trace-event input_event_key_qcode on"]);
@@ -219,7 +221,7 @@ await steps({
       .map(([, key, down]) => "-+"[down] + key).join(" ");
     await until("QEMU gets the keys, and Shift does not stick", () => keys().endsWith("+q -q +shift -shift +1 -1 +shift +1 -1 -shift"));
     await ui.body.getByText("Keys", { exact: true }).click();
-    await ui.button("Ctrl+Alt+Del").click();
+    await ui.choose("Ctrl+Alt+Del");
     await until("QEMU gets all three", () => keys().endsWith("+ctrl +alt +delete -delete -alt -ctrl"));
     await ui.go("vms/fresh");
     await until("its picture", () => ui.body.getByAltText("Screen of fresh").evaluate(image => image.naturalWidth > 0));
@@ -230,7 +232,6 @@ await steps({
     await ui.go("vms/fresh/snapshots");
     await ui.act("Take snapshot");
     await ui.button("Revert").click();
-    await ui.fill({ Stop: true });
     await ui.confirmByName("Revert", "fresh");
     await ui.act("Remove", {}, { within: ui.row("at-2") });
     await ui.go("vms/fresh/backups");
@@ -239,23 +240,22 @@ await steps({
       "It is the same directory on all nodes": true });
     await until("all nodes have the store", () => !ctl("volume", "show", "store").missing_on.length);
     await ui.act("Back up now");
-    await ui.act("Restore");
+    assert.match(await ui.act("Restore"), /host name and .*IP addresses/);
     await ui.audit("vm-backups");
     await ui.go("vms/fresh-restored");
-    await more();
-    await ui.button("Remove").click();
-    await ui.fill({ "With disks": true });
+    await ui.more("Remove");
+    await ui.fill({ "Delete its disks": true });
     await ui.confirmByName("Remove", "fresh-restored");
   },
 
   async "a command without a plan says what would happen"() {
     await ui.go("vms/fresh");
-    await more();
-    await ui.button("Reset").click();
+    await ui.more("Reset");
     await ui.sees(`fresh on ${vm("fresh").owner_name} would restart at once`);
     await ui.shot("reset");
-    await ui.button("Cancel").click();
+    await ui.close();
     const { commands } = JSON.parse(lab(["ctl", "relay"], '{"id":1,"do":"describe"}\n')).data;
+    const { EFFECTS } = load("dialogs/effects");
     const unplanned = commands.filter(one => one.remote && one.changes && one.role !== "reader" &&
       !one.options.some(option => option.name === "plan"));
     assert.deepEqual(unplanned.map(one => one.words).filter(words => !(words in EFFECTS)), []);
@@ -263,16 +263,27 @@ await steps({
 
   async "hardware and definition"() {
     await ui.go("vms/fresh/hardware");
-    await more();
-    await ui.act("Power off");
-    await ui.act("Settings", { Memory: "160M", Tags: "new" }, { verb: "Save" });
-    assert.deepEqual([vm("fresh").essence.memory_mib, vm("fresh").tags], [160, ["new"]]);
-    await ui.act("Add disk", { "Volume and size": "shared:16M" });
+    await ui.more("Power off");
+    await ui.confirm("Power off");
+    await ui.button("Edit hardware").click();
+    await ui.button("Add disk").click();
+    await ui.fill({ "Size": "16", "Unit of Size": "MiB" }, ui.device("Disk vdb"));
+    await ui.fill({ Memory: "160" });
+    await ui.confirm("Save");
+    assert.equal(vm("fresh").essence.memory_mib, 160);
     await ui.sees("16 MiB", ui.row("vdb"));
     await ui.sees("BIOS");
     await ui.audit("hardware");
+    await ui.go("vms/fresh");
+    await ui.sees("enabled for when it runs");
     await ui.go("vms/fresh/definition");
-    await ui.act("Edit", { "libvirt XML": vm("fresh").xml.replace("</name>", "</name><title>edited</title>") }, { verb: "Save" });
+    await ui.button("Edit").click();
+    await ui.dialog.locator(".cm-line", { hasText: "</name>" }).click();
+    await keyboard.press("End");
+    await keyboard.insertText("<title>edited</title>");
+    await ui.sees("edited", ui.dialog.locator(".cm-changedLine"));
+    await ui.audit("definition");
+    await ui.confirm("Save");
     assert.match(vm("fresh").xml, /edited/);
   },
 
@@ -281,7 +292,9 @@ await steps({
     await ui.body.getByLabel("Select all").check();
     await ui.body.getByLabel("Search VMs").fill("not tag:shop");
     await ui.sees("2 selected");
-    await ui.act("Settings", { Priority: "low" }, { verb: "Save" });
+    await ui.more("Settings");
+    await ui.fill({ Priority: "low" });
+    await ui.confirm("Save");
     assert.deepEqual(["web1", "db1", "fresh"].map(name => vm(name).priority), ["high", "low", "low"]);
   },
 
@@ -293,7 +306,7 @@ await steps({
     await ui.go("vms/fresh");
     await ui.button("Accept changes").click();
     await ui.sees("vm accept --changed fresh", ui.dialog);
-    assert.equal(await ui.body.getByText("Cancel move").count(), 0);
+    assert.equal(await ui.body.getByText("Cancel migration").count(), 0);
     await ui.shot("accept");
     await ui.confirm("Accept changes");
     assert.equal(vm("fresh").chain_seen, "");
@@ -315,21 +328,23 @@ await steps({
     await ui.go("vms");
     await ui.button("Import").click();
     await ui.dialog.getByText("More options").click();
-    await ui.fill({ Files: "/clusterstorage/old.vmdk", Name: "old", Stopped: true, Memory: "64M", Bus: "sata", Firmware: "bios" });
+    await ui.fill({ "Files": "/clusterstorage/old.vmdk", "Name": "old", "Leave it off": true, "Memory": "64", "Disk bus": "sata",
+      "Firmware": "bios" });
     await ui.sees("would become the VM old, which stays off");
     await ui.button("Import", ui.dialog).click();
     await ui.dialog.locator(".good").waitFor();
     await ui.shot("imported");
-    await ui.button("Close").click();
+    await ui.close();
     await ui.go("vms/old");
-    await more();
-    await ui.act("Clone", { "New name": "twin", "Stopped": true });
+    await ui.more("Clone");
+    await ui.fill({ "New name": "twin", "Leave the clone off": true });
+    await ui.confirm("Clone");
     await ui.sees("twin", ui.body.locator("h1"));
     assert.equal(vm("twin").essence.memory_mib, 64);
   },
 
-  async "the overview shows the progress of a job on another node, and cancels it"() {
-    const card = ui.body.locator(".card", { hasText: "Running jobs" });
+  async "the task bar shows the progress of a job on another node, and cancels it"() {
+    const card = ui.tasks.locator(".task", { hasText: "Import of held" });
     await ui.go("");
     // hold_jobs has put a qemu-img there that does not exit after it has copied.
     const line = "PATH=/clusterstorage/.slow:$PATH clusterctl vm import /clusterstorage/held.raw --name held --bus virtio --stopped";
@@ -337,7 +352,7 @@ await steps({
     await ui.sees(/held on n2: copying .*, 100 % of 16 MiB/, card);
     assert.equal(await card.getByRole("progressbar").evaluate(bar => bar.value), 100);
     await ui.audit("job");
-    await ui.act("Cancel operation", {}, { within: card });
+    await ui.act("Cancel", {}, { within: card, verb: "Cancel operation" });
     await card.waitFor({ state: "detached" });
     await until("the command has exited", () => command.exitCode !== null);
     const { outcome, text } = ctl("operation", "list").findLast(one => one.subject === "held");
@@ -348,7 +363,7 @@ await steps({
   async "a second site gets a replica"() {
     farCtl(...ctl("peer", "token").command.split(" ").slice(1));
     const [name, addresses, , token] = farCtl("peer", "token").command.split(" ").slice(3);
-    await ui.go("backups");
+    await ui.go("backups/sites");
     await ui.act("Add peer", { Name: name, Addresses: addresses, Token: token });
     await ui.go("vms/twin/backups");
     await ui.act("Add replica", { Every: "10m" });
@@ -367,7 +382,7 @@ await steps({
     await ui.go("");
     await ui.sees(/balances the nodes: n1 uses \d+ % .*apart=shop/);
     await ui.audit("recommendation");
-    await ui.button(/^Move to n/).click();
+    await ui.button(/^Migrate to n/).click();
     await ui.succeeds();
     assert.notEqual(vm("web1").owner_name, vm("db1").owner_name);
     await ui.body.getByText("Currently violated").waitFor({ state: "detached" });
@@ -376,11 +391,11 @@ await steps({
   async "keys and channels"() {
     await ui.go("settings/access");
     await ui.button("Add key").click();
-    await ui.fill({ Name: "robot", Role: "reader", For: "1d" });
+    await ui.fill({ "Name": "robot", "Role": "reader", "Valid for": "1d" });
     await ui.button("Add key", ui.dialog).click();
     await ui.sees(/^\S{30,}$/, ui.dialog);
     await ui.audit("key");
-    await ui.button("Close").click();
+    await ui.close();
     await ui.sees(/\d{4}-\d\d-\d\d/, ui.row("robot"));
     await ui.act("Remove", {}, { within: ui.row("robot") });
     await ui.go("settings/notifications");
@@ -404,20 +419,20 @@ await steps({
     await ui.sees("not started");
   },
 
-  async "a fence device is added with its password, and the cluster validated"() {
-    const parameters = ctl("fence", "list").find(one => one.name === "bmc-n3").params.map(one => `${one.key}=${one.value}`);
-    await ui.go("nodes/n3");
-    await ui.act("Add fence device", { Name: "second", Agent: "fence_ipmilan", Parameters: parameters.join("\n"), Password: "test" });
-    await ui.sees("passed", ui.row("second"));
+  async "a validation gives its remedies, and the checks that passed"() {
     await ui.go("validate");
     await ui.button("Validate now").click();
     await ui.button("Validate now", ui.dialog).click();
     await ui.sees(/checks passed/);
+    await ui.sees("Give each node a second address", ui.row("network.two-links"));
+    await ui.button(/^All \d+ checks/).click();
+    await ui.sees("passed", ui.main.getByRole("table", { name: "Checks" }));
+    await ui.button(/^All \d+ checks/).click();
     await ui.button("Dismiss", ui.body.locator(".notes .notice:not(.busy)")).click();
   },
 
   async "the other views are accessible"() {
-    for (const path of ["", "vms", "nodes", "nodes/n1", "volumes", "volumes/shared", "backups", "events", "validate", "settings"]) {
+    for (const path of VIEWS) {
       await ui.go(path);
       await ui.audit(path || "overview");
     }
@@ -427,11 +442,21 @@ await steps({
     await ui.go("settings/commands");
     const broken = await ui.body.evaluate(async body => {
       const names = [];
-      for (const button of body.querySelectorAll("td button")) {
-        button.click();
-        await new Promise(resolve => setTimeout(resolve, 10));
-        // The help of vm import uses libvirt's term.
-        if (/(?<!domain is )undefined|\[object/.test(body.querySelector("dialog")?.textContent)) names.push(button.textContent);
+      const drawn = () => new Promise(resolve => setTimeout(resolve));
+      for (let isLast = false; !isLast; await drawn()) {
+        for (const button of body.querySelectorAll("td button")) {
+          button.click();
+          await drawn();
+          const dialog = body.querySelector("[role=dialog]");
+          dialog.querySelector(".folded button")?.click();
+          await drawn();
+          // The help of vm import uses libvirt's term.
+          if (/(?<!domain is )undefined|\[object/.test(dialog.textContent)) names.push(button.textContent);
+          dialog.querySelector("[aria-label=Close]").click();
+        }
+        const next = body.querySelector("[data-action=next]");
+        isLast = next.disabled;
+        next.click();
       }
       return names;
     });
@@ -454,5 +479,14 @@ await steps({
     await rita.button("Shut down").press("Enter");
     await rita.sees("rita has the reader role");
     assert.equal(await rita.dialog.count(), 0);
+    const { commands } = JSON.parse(lab(["ctl", "relay"], '{"id":1,"do":"describe"}\n')).data;
+    const reading = commands.filter(one => one.role === "reader").map(one => one.words);
+    for (const path of [...VIEWS, "vms/fresh/hardware", "vms/fresh/backups", "settings/access"]) {
+      await rita.go(path);
+      await rita.main.locator("[aria-label^='Actions for']").evaluateAll(([first]) => first?.click());
+      const offered = await rita.body.locator("[data-command]:not([aria-disabled=true], .unavailable)")
+        .evaluateAll(all => all.map(one => one.dataset.command));
+      assert.deepEqual(offered.filter(words => !reading.includes(words)), [], path);
+    }
   },
 });

@@ -13,7 +13,7 @@ await steps({
     await ui.sees("shows the state as of");
     assert(await ui.button("New VM").isDisabled());
     lab(["service", "n1", "start", "clusterd"]);
-    await ui.body.locator(".stale").waitFor({ state: "detached" });
+    await ui.body.locator(".view.stale").waitFor({ state: "detached" });
     await ui.sees(/^up$/, ui.node("n1"));
   },
 
@@ -28,7 +28,7 @@ await steps({
     await ui.sees("was copied to the clipboard");
     assert.match(await ui.page.evaluate(() => window.navigator.clipboard.readText()),
       /n3 was lost[^]*bmc-n3: confirmed off[^]*web1: running on/);
-    await ui.go("vms/web1/events");
+    await ui.go("vms/web1");
     await ui.sees(/Restarted on n\d, because n3 was lost/);
   },
 
@@ -38,14 +38,20 @@ await steps({
     ctl("vm", "set", "web1,db1", "apart=pair");
     await ui.go("nodes/n1");
     await ui.sees("Show the incident", ui.body.locator(".health > .bad").first());
-    await ui.body.locator(".health summary").click();
+    await ui.button(/more problem/).click();
     assert.doesNotMatch(await ui.body.locator(".health").innerText(), /add memory/);
     await ui.shot("headline");
     await ui.button("What if it fails?").click();
-    await ui.button("Show", ui.dialog).click();
     await ui.sees(/quorum/, ui.dialog);
     await ui.shot("what-if");
     await ui.page.keyboard.press("Escape");
+  },
+
+  async "the overview says that no other node may die"() {
+    await ui.go("");
+    await ui.sees("No quorum", ui.row("n1 dies"));
+    await ui.sees(/Last incident: n3 was lost.*2 VMs back/);
+    await ui.shot("after-failover");
   },
 
   async "the death of its own node sends the browser to another, which has no quorum"() {

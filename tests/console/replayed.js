@@ -38,21 +38,14 @@ await steps({
   },
 
   async "an open menu stays open when its table gets another column"() {
-    // attach() takes over the drawing, so this needs a page of its own.
-    const other = await open(server);
-    assert(await other.body.evaluate(async body => {
-      const [{ attach, redraw }, { menu, table }] =
-        await Promise.all(["dom", "parts"].map(name => import(new URL(`lib/${name}.js`, document.baseURI))));
-      const node = body.appendChild(document.createElement("div"));
-      const late = {};
-      attach(node, () => table([{ id: 1 }], { ...late, Actions: () => menu("Change") }));
-      node.querySelector("details").open = true;
-      late.Size = () => "1 MiB";
-      redraw();
-      while (!node.textContent.includes("1 MiB")) await new Promise(resolve => setTimeout(resolve));
-      return node.querySelector("details").open;
-    }));
-    await other.page.close();
+    await ui.go("vms");
+    await ui.button("Columns").click();
+    for (const name of ["Uptime", "Volumes"]) {
+      await ui.body.locator(".popup").getByText(name).click();
+      await ui.main.getByRole("columnheader", { name }).waitFor();
+      await ui.page.waitForURL(new RegExp(`columns=.*${name}`, "i"));
+    }
+    await ui.page.keyboard.press("Escape");
   },
 
   async "a wrong address is explained"() {
@@ -75,12 +68,12 @@ await steps({
     send([...nodes.map(node => ({ ...node, record: { ...node.record, fenceable: false } })), changed("vms", sample("vms").id,
       { power_loss: false }), problem(1, "cluster-backup"), problem(2, "vms-unprotected")]);
     await ui.sees("It cannot be fenced", ui.node("n3"));
-    await ui.sees("would not if the node and its BMC both lose power");
+    await ui.sees("not on power loss");
     await ui.shot("unfenced");
     await ui.go("vms/fresh");
     await ui.button("Start").click();
     await ui.sees("cannot be fenced", ui.dialog);
-    await ui.button("Cancel").click();
+    await ui.close();
     await ui.body.getByRole("link", { name: "Show" }).first().click();
     await ui.button("Test", ui.row("bmc-n3")).waitFor();
     send(nodes);
@@ -96,6 +89,9 @@ await steps({
     await ui.go("vms");
     await ui.body.getByLabel("Search VMs").fill("guest99 not node:n4");
     await ui.sees(/^9 of 10\d\d$/);
+    await ui.body.getByLabel("Select guest991").click();
+    await ui.body.getByLabel("Select guest994").click({ modifiers: ["Shift"] });
+    await ui.sees("4 selected");
   },
 
   async "with so many VMs, neither changes nor visits repeat the balancer's plan"() {
@@ -145,7 +141,7 @@ await steps({
     await ui.audit("soak");
     await ui.button("Stop the soak test").click();
     await ui.sees("No other VM is touched", ui.dialog);
-    await ui.button("Cancel").click();
+    await ui.close();
     show({ at_ms: now - 3600e3 });
     await ui.sees("has not reported since");
     show({ pairs: 0 });
@@ -172,16 +168,20 @@ await steps({
   async "a LUN is removed only by its name, and an upgrade warns"() {
     const cluster = { ...sample("status").cluster, feature_level: 1, feature_possible: 2 };
     send([changed("volumes", 99, { name: "san", driver: "gfs2" }), changed("status", 1, { cluster })]);
+    await ui.go("vms");
+    await ui.main.locator("button[title*='needs feature level 3']").waitFor();
     await ui.go("settings/commands");
+    await ui.body.getByLabel("Search commands").fill("volume remove");
     await ui.button("volume remove").click();
     await ui.fill({ Name: "san" });
     await ui.sees("Type san to confirm");
-    assert(await ui.dialog.locator("button.danger").isDisabled());
-    await ui.button("Cancel").click();
+    assert(await ui.dialog.locator("button.pf-m-danger").isDisabled());
+    await ui.close();
+    await ui.body.getByLabel("Search commands").fill("upgrade");
     await ui.button("cluster upgrade").click();
     await ui.sees(/from feature level 1 to 2.*cannot be undone/);
-    assert(await ui.dialog.locator("button.danger").isEnabled());
-    await ui.button("Cancel").click();
+    assert(await ui.dialog.locator("button.pf-m-danger").isEnabled());
+    await ui.close();
   },
 
   async "a server without a cluster is told how to begin"() {

@@ -1,37 +1,48 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The parts of the page that need no browser.
 import assert from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
-import { riskOf } from "../../frontends/console/dialogs/risks.js";
-import { Terminal, keyText } from "../../frontends/console/guest/terminal.js";
-import { brokenRuleOf } from "../../frontends/console/lib/advice.js";
-import { run } from "../../frontends/console/lib/daemon.js";
-import { model } from "../../frontends/console/lib/model.js";
-import { searchVms } from "../../frontends/console/lib/vm_search.js";
-import { bytes, commandLine, duration, label, when } from "../../frontends/console/lib/words.js";
+import { load } from "./sources.js";
 
-function shown(pieces) {
-  const terminal = new Terminal();
-  for (const piece of pieces) terminal.write(piece);
-  return [...terminal.history, ...terminal.runs().map(run => run.text)].join("").replace(/ +$/gm, "").trimEnd();
-}
+const {
+  REMEDIES, brokenRuleOf, bytes, commandLine, duration, inputsTask, keepWord, label, model, nightOf, parseKeep, parseSchedule, person,
+  riskOf, run, scheduleWord, searchVms, timesOf, valuesAt, when,
+} = load("actions/remedies", "dialogs/inputs", "dialogs/risks", "lib/advice", "lib/daemon", "lib/history", "lib/model", "lib/schedule",
+  "lib/vm_search", "lib/words");
 
-for (const [name, output, expected] of [
-  ["overwrites", "abc\rx\b\tz", "xbc     z"],
-  ["wraps only for another character", `${"x".repeat(80)}\r\n${"y".repeat(81)}`, `${"x".repeat(80)}\n${"y".repeat(80)}\ny`],
-  ["keeps what scrolls away", `a${"\n".repeat(30)}b`, `a${"\n".repeat(30)} b`],
-  ["clears and places", "old\x1b[2J\x1b[2;3Hnew", "\n  new"],
-  ["edits a line", "abcdef\x1b[5D\x1b[2P\x1b[@\x1b[3C\x1b[K", "a de"],
-  ["scrolls a region", "a\r\nb\r\nc\r\nd\x1b[2;3r\x1b[3H\n", "a\nc\n\nd"],
-  ["skips what it does not know", "\x1b]0;title\x07\x1b]3008;x\x1b\\\x1b[?2004h\x1b(B\x1b[1;32mok", "ok"],
-  ["bears huge numbers", "\x1b[99999999999L\x1b[999999999@\x1b[99Aok", "ok"],
-]) test(`the terminal ${name}`, () => assert.deepEqual([shown([output]), shown([...output])], [expected, expected]));
+test("each remedy belongs to a message, and uses only its arguments", () => {
+  const folder = new URL("../../lib/messages/", import.meta.url);
+  const rows = readdirSync(folder).filter(name => name.endsWith(".def"))
+    .flatMap(name => readFileSync(new URL(name, folder), "utf8").split(/\n(?=[A-Z_]+\()/));
+  for (const [key, make] of Object.entries(REMEDIES)) {
+    const row = rows.find(one => one.includes(`"${key}"`));
+    assert(row, key);
+    make(new Proxy({}, { get: (_, name) => row.includes(`{${name}}`) ? name : assert.fail(`${key} has no argument ${name}`) }));
+  }
+});
 
-test("the terminal tells its size", () => assert.equal(new Terminal().write("\x1b[999;999H\x1b[6n"), "\x1b[24;80R"));
+test("a form sends only changed keys, and no secret in its arguments", () => {
+  const inputs = [{ id: "a=", value: "1" }, { id: "b=", value: "2", cleared: "none" }, { id: "password=", isSecret: true }];
+  assert.equal(inputsTask("x set", ["n"], { inputs }, { "b=": "", "password=": "p" }).line, "clusterctl x set --secret-stdin n b=none");
+});
 
-test("keys", () => assert.deepEqual(
-  [{ key: "c", ctrlKey: true }, { key: "V", ctrlKey: true, shiftKey: true }, { key: "ArrowUp" }, { key: "Shift" }].map(keyText),
-  ["\x03", "", "\x1b[A", ""]));
+test("schedules and retention survive the form", () => {
+  assert.deepEqual(["no", "2:30", "every 4h", "fri-mon,wed 22:00"].map(text => scheduleWord(parseSchedule(text))),
+    ["", "02:30", "every 4h", "mon,wed,fri,sat,sun 22:00"]);
+  assert.equal(keepWord({ ...parseKeep("3,7d,4w,1y"), w: null }), "3,7d,1y");
+});
+
+test("a night spans midnight", () =>
+  assert.deepEqual([11, 23, 26].map(hour => new Date(nightOf(new Date(2026, 0, 5, hour).getTime())).getDate()), [4, 5, 5]));
+
+test("a graph has gaps where nothing is known", () => {
+  const history = { step_ms: 60e3, end_ms: 630e3, cpu: [970, 0, null] };
+  assert.deepEqual(timesOf(history, 180), [420, 480, 540, 600]);
+  assert.deepEqual(valuesAt([420, 480, 540, 600, 660], history, "cpu"), [null, 970, 0, null, null]);
+});
+
+test("a user is named without a number", () => assert.equal(person("stopped by alice(5001) via n1."), "stopped by alice."));
 
 test("a command for more VMs than a request holds", () =>
   assert.rejects(run(["vm", "start", Array.from({ length: 10000 }, (_, i) => `web${i}`).join()]), /limited to 64 KiB: select fewer/));
@@ -57,6 +68,8 @@ for (const [words, value, args, options, name, yes] of [
   ["vm accept", null, ["a"], {}, "", []],
   ["vm accept", null, ["a"], { changed: true }, "", []],
   ["vm accept", null, ["a"], { "not-running": true }, "a", ["--yes"]],
+  ["vm apply", null, ["a", "-"], { "delete-disks": true }, "a", ["--yes"]],
+  ["image remove", null, ["data1:a/vda.qcow2"], {}, "vda.qcow2", ["--yes"]],
   ["vm import", null, ["a.xml"], {}, "", []],
   ["vm backup remove", null, ["a", "2026"], {}, "", ["--yes"]],
   ["vm backup remove", null, ["a"], { all: true }, "a", ["--yes"]],

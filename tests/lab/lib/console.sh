@@ -5,7 +5,8 @@
 need_programs chromium:chromium cockpit-bridge:cockpit-bridge /usr/lib/cockpit/cockpit-ws:cockpit-ws npm:npm \
 	dbus-run-session:dbus-daemon
 [[ -d /usr/share/cockpit/shell && -d /usr/share/novnc ]] || skip "needs apt install cockpit-system novnc"
-console_modules=$("$lab_home/../console/install") || fail "tests/console/install failed"
+console_modules=$("$lab_home/../../frontends/console/modules" "$lab_home/../console") &&
+	console_modules+=:$("$lab_home/../../frontends/console/modules") || fail "the packages of npm could not be installed"
 
 # alice is an administrator, olga an operator, and rita in no group.
 add_console_users() { # NODE

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh --create --far 1
-# limit: 900
+# limit: 1500
 # shellcheck disable=SC1091
 . "$lab_home/lib/console.sh"
 # shellcheck disable=SC1091
@@ -27,7 +27,7 @@ add_on db1 n2
 done_ ctl vm set web1,db1 prefer=
 mkdir -p "$lab_dir/store" "$lab_dir/far/store"
 done_ "$lab_dir/far/clusterctl" volume add store "dir:$lab_dir/far/store" --declared-shared --for backups
-truncate -s 1M "$lab_dir/shared/installer.iso"
+truncate -s 1M "$lab_dir"/shared/{installer,gone}.iso
 qemu-img create -q -f vmdk "$lab_dir/shared/old.vmdk" 16M
 head -c 16M /dev/urandom >"$lab_dir/shared/held.raw"
 hold_jobs

@@ -4,7 +4,7 @@
 # lab: none
 # set: long
 # limit: 900
-need_programs curl:curl /usr/lib/cockpit/cockpit-ws:cockpit-ws
+need_programs curl:curl /usr/lib/cockpit/cockpit-ws:cockpit-ws npm:npm
 cpus=$(getconf _NPROCESSORS_ONLN)
 ((cpus >= 2 && cpus <= 256)) || skip "needs 2 to 256 CPUs"
 
@@ -22,8 +22,8 @@ port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).g
 env -u LAB_BUILD timeout "$limit_s" "${open[@]}" n1 "$port" &
 server=$!
 serves_page() {
-	curl -fsS --noproxy '*' --max-time 10 "http://127.0.0.1:$port/cockpit/@localhost/clusterd/guest/screen.js" |
-		cmp - "$lab_home/../../frontends/console/guest/screen.js"
+	curl -fsS --noproxy '*' --max-time 10 "http://127.0.0.1:$port/cockpit/@localhost/clusterd/main.js" |
+		cmp - "$lab_dir/console/dist/main.js"
 }
 until_true "the page is served" serves_page
 kill "$server"

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What can be done with backups, replicas and peers.
+import type { Peer, RestorePoint } from "../api/storage";
+import type { Replica } from "../api/vm";
+import { type FormDesign, type Input, MORE, type Way, command, report } from "../dialogs/inputs";
+import { times, volumeChoices, volumeInput } from "../forms/choices";
+import { withoutStore } from "../forms/schedule";
+import { model, named, namesOf, stores } from "../lib/model";
+import { some, when } from "../lib/words";
+import type { Action, Actions } from "../ui/actions";
+import { Copyable, Facts, Hint } from "../ui/parts";
+
+const AS_COPY = "As a new VM";
+const FORCE: Input = { id: "--force", label: "Even if the other site may have the VM", type: "check", group: MORE };
+
+export const backUp = (names: string[]): Action =>
+  command(
+    "Back up now",
+    "vm backup now",
+    [names.join()],
+    {
+      title: `Back up now: ${some(names, 3)}`,
+      inputs: [
+        { id: "--full", label: "Copy everything, not only the changes", type: "check", group: MORE },
+        { id: "--no-freeze", label: "Do not freeze the file systems", type: "check", group: MORE },
+      ],
+    },
+    withoutStore(),
+  );
+
+function restoreWays({ vm, disks }: RestorePoint): Record<string, Way> {
+  const targets = disks.map(disk => disk.target);
+  const volume = volumeInput("Where the disks were");
+  const exists = named(model.vms, vm);
+  return {
+    ...(!exists && { "As the VM that it was": { inputs: [volume] } }),
+    [AS_COPY]: {
+      about: `Its guest will have the host name and the IP addresses of ${vm}.`,
+      inputs: [{ id: "--as", label: "New name", value: `${vm}-restored`, isNeeded: true }, volume],
+    },
+    ...(exists && {
+      "In place of its current disks": {
+        fixed: ["--in-place"],
+        inputs: [{ id: "--disk", label: "Disk", choices: [["", "All disks"], ...targets] }, volume],
+      },
+    }),
+    "One disk to a file": {
+      inputs: [
+        { id: "--disk", label: "Disk", choices: targets, isNeeded: true },
+        { id: "--to", label: "File", isNeeded: true },
+      ],
+    },
+  };
+}
+
+export function pointActions(point: RestorePoint): Actions {
+  const act = (text: string, word: string, design: FormDesign = {}) =>
+    command(text, `vm backup ${word}`, [point.vm, point.point], {
+      title: `${text}: ${point.vm} as of ${when(point.at_ms)}`,
+      ...design,
+    });
+  return [
+    act("Restore", "restore", {
+      ways: restoreWays(point),
+      caution: ({ way }) => way === AS_COPY && `The guest has the same host name and IP addresses as ${point.vm}.`,
+    }),
+    act("Verify", "verify", {
+      inputs: [{ id: "--sums", label: "Only the checksums, without a test boot", type: "check" }],
+    }),
+    point.pinned
+      ? act("Unpin", "unpin")
+      : act("Pin", "pin", {
+          about: "Retention keeps a pinned restore point.",
+          inputs: [{ id: "--note", label: "Note", value: point.note }],
+        }),
+    act("Remove", "remove"),
+  ];
+}
+
+export const enableClusterBackup = (): Action =>
+  command(
+    "Enable cluster backups",
+    "cluster backup enable",
+    [],
+    {
+      about:
+        "The cluster's records and keys are backed up now and every day. Keep the passphrase outside of the cluster: a restore needs it.",
+      inputs: [{ id: "passphrase=", label: "Passphrase", type: "password", isSecret: true, isNeeded: true }],
+    },
+    withoutStore(),
+  );
+
+export const addReplica = (name: string, peers: Peer[]): Action =>
+  command(
+    "Add replica",
+    "replica add",
+    [name],
+    {
+      inputs: [
+        { id: "--to", label: "Peer", choices: namesOf(peers), value: peers[0]?.name },
+        {
+          id: "--every",
+          label: "Every",
+          choices: [["", "Default"], ...times("1m", "5m", "10m", "30m", "1h", "6h", "24h")],
+        },
+        { id: "--keep", label: "Restore points to keep there", type: "number", example: "24", group: MORE },
+        { id: "--bridge", label: "Bridges with another name there", type: "lines", example: "br0=br1", group: MORE },
+      ],
+    },
+    !peers.length && "Add the other site or a vault first, under Backups.",
+  );
+
+export const siteActions = (name: string): Actions => [
+  command("Switch sites", "replica switch", [name], {
+    about: "The VM is shut down here, and starts at the other site with all its data.",
+  }),
+  command("Keep it here", "replica stay", [name], { inputs: [FORCE] }),
+  command("Protect again", "replica protect", [name]),
+];
+
+export function replicaActions(name: string, { peer, paused }: Replica): Actions {
+  const act = (text: string, word: string, ...inputs: Input[]) =>
+    command(text, `replica ${word}`, [name], { fixed: [`--to=${peer}`], inputs });
+  return [
+    act("Send now", "sync"),
+    paused ? act("Resume", "resume") : act("Pause", "pause"),
+    act("Remove", "remove", FORCE),
+  ];
+}
+
+const siteToken = ({ name, addresses, token }: { name: string; addresses: string[]; token: string }) => (
+  <>
+    <Hint>Enter these under “Add peer” at the other site.</Hint>
+    <Facts of={{ Name: name, Addresses: addresses.join(), Token: <Copyable what="token" text={token} /> }} />
+  </>
+);
+
+export function peerActions(): Actions {
+  const vm: Input = { id: "vm", label: "VM", help: "Its name at the other site", isNeeded: true };
+  const arrival: Input[] = [
+    vm,
+    { id: "--point", label: "Restore point", example: "the newest" },
+    volumeInput("As set for the replica"),
+  ];
+  return [
+    command("Add peer", "peer add", [], {
+      about: "Another cluster that you add can send VMs here, and have them started.",
+      inputs: [
+        { id: "name", label: "Name", isNeeded: true },
+        { id: "addresses", label: "Addresses", help: "Separated by commas", isNeeded: true },
+        { id: "--token", label: "Token", help: "From the other site", isNeeded: true },
+        {
+          id: "--store",
+          label: "Store for its restore points",
+          choices: [["", "The first one"], ...volumeChoices(stores())],
+        },
+        {
+          id: "--room",
+          label: "Space that it may use",
+          type: "number",
+          unit: "GiB",
+          example: "all",
+          toWord: n => `${n}G`,
+          group: MORE,
+        },
+        { id: "--new-token", label: "This peer has replaced its keys", type: "check", group: MORE },
+      ],
+    }),
+    report("Show this site's token", "The token of this site", "peer token", [], siteToken),
+    report("List replicas", "Replicas", "replica list"),
+    command("Test a replica", "replica test", [], {
+      inputs: [
+        ...arrival,
+        { id: "--network", label: "Connect it to the bridge", example: "none" },
+        { id: "--same-network", label: "Connect it to the networks of the real VM", type: "check", group: MORE },
+      ],
+    }),
+    command("End a test", "replica test-end", [], { inputs: [vm] }),
+    command("Fail over", "replica failover", [], {
+      about: "The VM starts here. All that it has written since the restore point is lost.",
+      inputs: [...arrival, FORCE],
+    }),
+  ];
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What can be done with a volume and with its files.
+import type { BriefVolume, VolumeFile } from "../api/storage";
+import { type Input, MORE, command, primary, report } from "../dialogs/inputs";
+import { uploadImage } from "../forms/image";
+import { newVm } from "../forms/vm_new";
+import { volumeSettings } from "../forms/volume";
+import { hosts, namesOf } from "../lib/model";
+import { some } from "../lib/words";
+import type { Actions } from "../ui/actions";
+
+export function volumeActions({ name, driver, for_backups: isStore }: BriefVolume): Actions {
+  const act = (text: string, word: string, ...inputs: Input[]) => command(text, `volume ${word}`, [name], { inputs });
+  const isLun = !["dir", "nfs"].includes(driver);
+  return [
+    !isStore && primary(uploadImage(name)),
+    volumeSettings(name),
+    !isStore && report("Find unregistered VMs", `Unregistered VMs on ${name}`, "volume vms", [name]),
+    isLun && act("Grow", "grow"),
+    isLun && act("Change owner", "move", { id: "node", label: "Node", choices: namesOf(hosts()), isNeeded: true }),
+    ...(driver === "dir"
+      ? []
+      : [
+          act("Bring online", "online", {
+            id: "--take-over",
+            label: "Take it over from the original cluster",
+            type: "check",
+            group: MORE,
+          }),
+          act("Start maintenance", "maintenance"),
+          act("Take offline", "offline"),
+        ]),
+    act("Remove", "remove"),
+  ];
+}
+
+export function fileActions({ id, kind, orphan, used_by: users }: VolumeFile): Actions {
+  const isSource = kind === "iso" || kind === "image";
+  return [
+    isSource && newVm({ source: kind, [kind]: id }),
+    (isSource || orphan) &&
+      command("Delete", "image remove", [id], {}, users.length > 0 && `It is used by ${some(users)}.`),
+  ];
+}

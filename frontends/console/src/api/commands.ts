@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The commands of clusterctl, as the relay describes and runs them.
+import type { Role } from "./cluster";
+
+export interface Option {
+  name: string;
+  /** The value is null for a switch. */
+  value: string | null;
+  help: string;
+  kind: string;
+  repeats?: boolean;
+  needed?: boolean;
+}
+
+export interface Command {
+  words: string;
+  brief: string;
+  help: string;
+  role: Role;
+  plan_role: Role;
+  remote: boolean;
+  changes: boolean;
+  args: { name: string; kind: string; count: "one" | "optional" | "some" | "many"; words: string[] | null }[];
+  options: Option[];
+  keys: Option[] | null;
+}
+
+/** The given options of a command by their names: true for a switch, else the values with commas. */
+export type Options = Record<string, string | true | undefined>;
+
+export interface Move {
+  vm: string;
+  from: string;
+  to: string;
+  kind: string;
+  reason: string;
+  how?: string;
+  about_ms?: number;
+}
+
+export interface Refusal {
+  code: string;
+  text: string;
+  message?: string;
+  args?: Record<string, string>;
+}
+
+export interface SpecChange {
+  field: string;
+  from: unknown;
+  to: unknown;
+  when: "now" | "next-start";
+}
+
+/** The members that the results of many commands have in common. */
+export interface Result {
+  error?: Refusal;
+  text?: string;
+  warnings?: string[];
+  operation?: { text: string };
+  node?: string;
+  xml?: string;
+  moves?: Move[];
+  unplaced?: { vm: string; why: string }[];
+  left?: string[];
+  broken?: string[];
+  about_ms?: number;
+  partly?: boolean;
+  created?: boolean;
+  changes?: SpecChange[];
+}
+
+/** The answer to the verb "run". A command for several VMs has an array of these as its result. */
+export interface Ran {
+  exit: number;
+  result: Result | null;
+  said: string;
+}

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The one dialog that every change goes through: a form, what would come of it, and a button with a verb.
+import { type FormEvent, type PropsWithChildren, useEffect, useId, useRef, useState } from "react";
+import { remedyOf } from "../actions/remedies";
+import type { Ran } from "../api/commands";
+import { asFailure, messageOf } from "../lib/daemon";
+import { refresh } from "../lib/detail";
+import { useJobs } from "../lib/lists";
+import { fenceWarning, model, status } from "../lib/model";
+import { useStore } from "../lib/store";
+import { Buttons } from "../ui/actions";
+import { Text } from "../ui/fields";
+import { note } from "../ui/notes";
+import { Copyable, Hint, Notice, Safely } from "../ui/parts";
+import { Button, Form, Modal, ModalBody, ModalHeader } from "../ui/patternfly";
+import { OperationProgress } from "../ui/states";
+import { Outcome, Summary, linesOf, sentences } from "./outcome";
+import { type Design, closeDialog, dialogs } from "./stack";
+import type { Task } from "./task";
+
+const TYPING_MS = 400;
+
+// A plan for several VMs also ends with 1 if only some of them can go ahead.
+const isRefused = ({ exit, result }: Ran) =>
+  exit !== 0 && !(result?.moves || (Array.isArray(result) && result.some((turn: Ran) => turn.exit === 0)));
+
+function Failure({ ran }: { ran: Ran }) {
+  const remedy = remedyOf(ran.result?.error);
+  if (!remedy) return <Outcome ran={ran} tone="bad" />;
+  return (
+    <Notice tone="bad" actions={<Buttons of={remedy.actions} />}>
+      {remedy.text}
+    </Notice>
+  );
+}
+
+function noteEnd(title: string, ran: Ran, id?: number, success = "done"): void {
+  const remedy = remedyOf(ran.result?.error);
+  if (ran.exit)
+    note(
+      "bad",
+      `${title}: failed`,
+      remedy ? (
+        <>
+          {remedy.text} <Buttons of={remedy.actions} />
+        </>
+      ) : (
+        sentences(ran)
+      ),
+      id,
+    );
+  else note(linesOf(ran).warnings.length ? "warn" : "good", `${title}: ${success}`, <Summary ran={ran} />, id);
+}
+
+const underWay = new Set<unknown>();
+
+/** For a button beside which the view has said what would happen. A double click counts once. */
+export async function runAtOnce(title: string, task: Task, success?: string): Promise<void> {
+  if (underWay.has(task.line)) return;
+  underWay.add(task.line);
+  const id = note("busy", `${title}: in progress`);
+  noteEnd(title, await task.go().catch(asFailure), id, success);
+  underWay.delete(task.line);
+}
+
+interface Foreseen {
+  values: unknown;
+  effect?: string;
+  planned?: Ran;
+}
+
+// Plans take turns: that of a migration measures the guest, which is busy meanwhile.
+let planning = Promise.resolve();
+
+/** Returns the forecast for exactly these values, once it is there. */
+function useForecast(design: Design<unknown>, values: unknown, isWanted: boolean): Foreseen | undefined {
+  const [foreseen, setForeseen] = useState<Foreseen>();
+  useEffect(() => {
+    let isLatest = isWanted;
+    const ask = async () => {
+      const task = design.task(values);
+      if (!isLatest || typeof task === "string") return;
+      const [effect, planned] = await Promise.all([task.effect?.().catch(messageOf), task.plan?.().catch(asFailure)]);
+      if (isLatest) setForeseen({ values, effect, planned });
+    };
+    const timer = setTimeout(
+      () => {
+        planning = planning.then(ask, ask);
+      },
+      values === design.values ? 0 : TYPING_MS,
+    );
+    return () => {
+      isLatest = false;
+      clearTimeout(timer);
+      setForeseen(undefined);
+    };
+  }, [design, values, isWanted]);
+  return foreseen?.values === values ? foreseen : undefined;
+}
+
+function Forecast({ effect, planned, danger }: Foreseen & { danger?: boolean }) {
+  if (planned && isRefused(planned)) return <Failure ran={planned} />;
+  if (!effect && !planned) return null;
+  // This answer adds nothing to the sentence of the page, and the heading says who has checked it.
+  const onlyAgrees = effect && planned && sentences(planned) === "the cluster would accept this";
+  return (
+    <>
+      <div className="row">
+        <h2>What would happen</h2>
+        <span className="hint end">{planned ? "checked by the cluster" : "not checked until you confirm"}</span>
+      </div>
+      <Notice tone={danger ? "warn" : "busy"}>{effect}</Notice>
+      <Notice tone="warn">{fenceWarning(planned?.result?.node)}</Notice>
+      {planned && !onlyAgrees && <Outcome ran={planned} tone={danger && !effect ? "warn" : "busy"} />}
+    </>
+  );
+}
+
+function UnderWay({ sinceMs }: { sinceMs: number }) {
+  const ours = useJobs().filter(job => job.on_name === status().node.name && job.begun_ms >= sinceMs);
+  return (
+    <>
+      <Notice tone="busy">In progress… It continues if you close this dialog.</Notice>
+      {ours.map(job => (
+        <OperationProgress key={job.id} operation={job} />
+      ))}
+    </>
+  );
+}
+
+function Window({
+  title,
+  isWide,
+  onClose,
+  children,
+}: PropsWithChildren<{ title: string; isWide?: boolean; onClose(): void }>) {
+  const id = useId();
+  return (
+    <Modal isOpen position="top" className={isWide ? "dialog broad" : "dialog"} aria-labelledby={id} onClose={onClose}>
+      <ModalHeader title={title} labelId={id} />
+      <Safely>{children}</Safely>
+    </Modal>
+  );
+}
+
+const focusFirstField = (form: HTMLElement | null) =>
+  form?.querySelector<HTMLElement>("input:enabled:not([type=radio]), input:checked, select:enabled, textarea")?.focus();
+
+function ChangeDialog({ id, design, isOnTop }: { id: number; design: Design<unknown>; isOnTop: boolean }) {
+  const [values, setValues] = useState(design.values);
+  const [typed, setTyped] = useState("");
+  const [busySinceMs, setBusySinceMs] = useState(0);
+  const [ran, setRan] = useState<Ran>();
+  const noteId = useRef<number>();
+  const isOver = ran?.exit === 0;
+  const foreseen = useForecast(design, values, isOnTop && !isOver);
+  // A remedy may have removed the cause of the last failure.
+  useEffect(() => setRan(last => (last?.exit ? undefined : last)), [isOnTop, values]);
+
+  const wanted = design.task(values);
+  const task = typeof wanted === "string" ? undefined : wanted;
+  const planned = foreseen?.planned;
+  const isPossible =
+    foreseen && !busySinceMs && !isOver && !(planned && (isRefused(planned) || planned.result?.moves?.length === 0));
+  const isReady = task && isPossible && (!task.name || typed.trim() === task.name);
+
+  function close(isBusy = busySinceMs > 0): void {
+    if (isBusy) noteId.current = note("busy", `${design.title}: in progress`);
+    closeDialog(id);
+  }
+
+  function onChange(next: unknown): void {
+    setValues(next);
+    setTyped("");
+  }
+
+  async function submit(event: FormEvent): Promise<void> {
+    event.preventDefault();
+    if (!isReady) return;
+    setBusySinceMs(model.look.time_ms);
+    // A dialog below this one plans again as soon as it shows, so the work must be over by then.
+    if (design.leaves && dialogs.value.length === 1) close(true);
+    const answer = await task.go().catch(asFailure);
+    const isOpen = noteId.current === undefined;
+    setBusySinceMs(0);
+    setRan(answer);
+    refresh();
+    if (isOpen && (answer.exit || design.result)) return;
+    if (isOpen) design.after?.(values, answer);
+    closeDialog(id);
+    const caution = !answer.exit && design.caution?.(values);
+    if (caution) answer.result = { ...answer.result, warnings: [caution, ...(answer.result?.warnings ?? [])] };
+    // The answer may be a secret that is told only once.
+    if (design.result && !answer.exit) note("warn", design.title, design.result(answer), noteId.current);
+    else noteEnd(design.title, answer, noteId.current, design.begins ? "started" : "done");
+  }
+
+  function prospect() {
+    if (busySinceMs) return <UnderWay sinceMs={busySinceMs} />;
+    if (ran) return isOver ? design.result?.(ran) : <Failure ran={ran} />;
+    if (typeof wanted === "string") return <Hint>{wanted}</Hint>;
+    return foreseen ? <Forecast {...foreseen} danger={wanted.danger} /> : <Hint>Asking the cluster…</Hint>;
+  }
+
+  return (
+    isOnTop && (
+      <Window title={design.title} isWide={design.isWide} onClose={() => close()}>
+        <Form onSubmit={submit}>
+          {!isOver && (
+            <div className="body">
+              <fieldset ref={focusFirstField} className="stack" disabled={busySinceMs > 0}>
+                {design.form?.({ value: values, onChange })}
+              </fieldset>
+            </div>
+          )}
+          <div className="stack forecast" role="status" tabIndex={0}>
+            {prospect()}
+          </div>
+          {task?.name && isPossible && (
+            <div className="confirm">
+              <Text label={`Type ${task.name} to confirm`} value={typed} onChange={setTyped} />
+            </div>
+          )}
+          <div className="row foot">
+            {!isOver && (
+              <Button type="submit" variant={task?.danger ? "danger" : "primary"} isDisabled={!isReady}>
+                {design.verb}
+              </Button>
+            )}
+            <Button variant="link" onClick={() => close()}>
+              {busySinceMs || ran ? "Close" : "Cancel"}
+            </Button>
+            {task?.line && !isOver && <Copyable what="command" text={task.line} />}
+          </div>
+        </Form>
+      </Window>
+    )
+  );
+}
+
+export function Dialogs() {
+  const open = useStore(dialogs);
+  return open.map(({ id, design }) => {
+    const isOnTop = id === open.at(-1)?.id;
+    if ("task" in design) return <ChangeDialog key={id} id={id} design={design} isOnTop={isOnTop} />;
+    return (
+      isOnTop && (
+        <Window key={id} title={design.title} isWide onClose={() => closeDialog(id)}>
+          <ModalBody
+            className="stack report"
+            tabIndex={0}
+            onClick={({ target }) => target instanceof HTMLAnchorElement && closeDialog(id)}
+          >
+            {design.body()}
+          </ModalBody>
+        </Window>
+      )
+    );
+  });
+}

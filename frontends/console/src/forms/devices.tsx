@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The parts of a VM's spec that "New VM" and the editor of the hardware have in common.
+import { type PropsWithChildren, type ReactNode, useState } from "react";
+import type { CloudInit, DiskSpec, NicSpec, VmSpec } from "../api/vm";
+import { useWholeNodes } from "../lib/lists";
+import { joined, some, split } from "../lib/words";
+import { Amount, type Bound, Check, Choice, type Choices, Fields, Lines, Size, Text, binder } from "../ui/fields";
+import { AddIcon, Button, DownIcon, RemoveIcon, UpIcon } from "../ui/patternfly";
+import { type Network, networksOf, volumeChoices } from "./choices";
+
+export const SYSTEMS: Choices = [
+  ["other", "Linux or other"],
+  ["windows", "Windows"],
+];
+
+function Device({
+  name,
+  more,
+  onRemove,
+  children,
+}: PropsWithChildren<{ name: string; more: ReactNode; onRemove(): void }>) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div className="device" role="group" aria-label={name}>
+      <strong>{name}</strong>
+      <Fields>
+        {children}
+        {isOpen && more}
+      </Fields>
+      <div>
+        <Button
+          variant="plain"
+          aria-label={`More options of ${name}`}
+          aria-expanded={isOpen}
+          icon={isOpen ? <UpIcon /> : <DownIcon />}
+          onClick={() => setOpen(!isOpen)}
+        />
+        <Button variant="plain" aria-label={`Remove ${name}`} icon={<RemoveIcon />} onClick={onRemove} />
+      </div>
+    </div>
+  );
+}
+
+const AddButton = ({ text, onClick }: { text: string; onClick(): void }) => (
+  <div>
+    <Button variant="link" isInline icon={<AddIcon />} onClick={onClick}>
+      {text}
+    </Button>
+  </div>
+);
+
+function elementOf<T>({ value, onChange }: Bound<T[]>, i: number) {
+  const set = (one: T) => onChange(value.map((old, k) => (k === i ? one : old)));
+  return {
+    set,
+    bind: binder({ value: value[i], onChange: set }),
+    remove: () => onChange(value.filter((_, k) => k !== i)),
+  };
+}
+
+/** The disks in `existing` keep their volume and format. */
+export function Disks({
+  existing = [],
+  make,
+  ...bound
+}: Bound<DiskSpec[]> & { existing?: DiskSpec[]; make(): DiskSpec }) {
+  return (
+    <>
+      {bound.value.map((disk, i) => {
+        const { bind, remove } = elementOf(bound, i);
+        const isOld = existing.some(one => one.target === disk.target);
+        const more = (
+          <>
+            <Amount label="Rate limit" unit="KiB/s" example="none" {...bind("rate_kib_s")} />
+            <Amount label="IOPS limit" example="none" {...bind("iops")} />
+            <Choice
+              label="Format"
+              isDisabled={isOld}
+              choices={[["", "The volume's default"], "qcow2", "raw"]}
+              value={disk.format}
+              onChange={format => bind("format").onChange(format || undefined)}
+            />
+            <Check label="Read-only" isDisabled={isOld} {...bind("readonly")} />
+          </>
+        );
+        return (
+          <Device key={disk.target ?? i} name={`Disk ${disk.target ?? i + 1}`} more={more} onRemove={remove}>
+            <Size label="Size" example={isOld ? "not known" : ""} {...bind("size_mib")} />
+            <Choice
+              label="Volume"
+              isDisabled={isOld}
+              choices={isOld && !disk.volume ? [["", "None"]] : volumeChoices()}
+              {...bind("volume")}
+            />
+          </Device>
+        );
+      })}
+      <AddButton text="Add disk" onClick={() => bound.onChange([...bound.value, make()])} />
+    </>
+  );
+}
+
+export const nicOn = (network?: Network): NicSpec => ({
+  bridge: null,
+  network: null,
+  ...(network && { [network.kind]: network.name }),
+});
+
+export function Nics({
+  existing = [],
+  makeMac,
+  ...bound
+}: Bound<NicSpec[]> & { existing?: NicSpec[]; makeMac?(): string }) {
+  const nodes = useWholeNodes().data;
+  const networks = networksOf(nodes ?? []);
+  const wordOf = ({ bridge, network }: NicSpec) => bridge ?? (network ? `${network} (libvirt)` : "");
+  const choices: Choices = networks.map(one => [
+    wordOf(nicOn(one)),
+    joined([wordOf(nicOn(one)), one.missingOn.length > 0 && `missing on ${some(one.missingOn, 3)}`]),
+  ]);
+  return (
+    <>
+      {bound.value.map((nic, i) => {
+        const { set, bind, remove } = elementOf(bound, i);
+        const more = (
+          <>
+            <Choice
+              label="Model"
+              isDisabled={existing.some(one => one.mac === nic.mac)}
+              help={nic.mac && `MAC address ${nic.mac}`}
+              value={nic.model}
+              choices={[["", "Suited to the system"], "virtio", "e1000e", "e1000", "rtl8139"]}
+              onChange={model => set({ ...nic, model: model || undefined })}
+            />
+            <Amount label="Rate limit" unit="kbit/s" example="none" {...bind("rate_kbit")} />
+            <Amount label="MTU" example="none" {...bind("mtu")} />
+            <Amount
+              label="Queues"
+              example="automatic"
+              value={nic.queues}
+              onChange={n => set({ ...nic, queues: n ?? undefined })}
+            />
+            <Check label="Connected" {...bind("link")} value={nic.link ?? true} />
+          </>
+        );
+        return (
+          <Device key={nic.mac ?? i} name={`Card ${i + 1}`} more={more} onRemove={remove}>
+            <Choice
+              label="Network"
+              choices={choices}
+              value={wordOf(nic)}
+              onChange={word => set({ ...nic, ...networks.map(nicOn).find(one => wordOf(one) === word) })}
+            />
+            <Amount label="VLAN" example="none" {...bind("vlan")} />
+          </Device>
+        );
+      })}
+      {networks.length ? (
+        <AddButton
+          text="Add network card"
+          onClick={() => bound.onChange([...bound.value, { ...nicOn(networks[0]), mac: makeMac?.() }])}
+        />
+      ) : (
+        nodes && <p className="hint">No bridge was found for a network card: create one on each node, such as br0.</p>
+      )}
+    </>
+  );
+}
+
+export function CloudInitFields({ value, onChange }: Bound<CloudInit | null | undefined>) {
+  const bind = binder<CloudInit>({ value: value ?? {}, onChange });
+  const list = (key: "ssh_keys" | "dns", between: string) => ({
+    value: value?.[key]?.join(between),
+    onChange: (text: string) => bind(key).onChange(text.split(between)),
+  });
+  return (
+    <Fields>
+      <Text label="User" example="the image's default" {...bind("user")} />
+      <Text label="Host name" example="the VM's name" {...bind("hostname")} />
+      <Lines label="SSH public keys" example="One key per line" {...list("ssh_keys", "\n")} />
+      <Text label="IP address" example="by DHCP" help="With its prefix, such as 192.0.2.10/24" {...bind("ip")} />
+      <Text label="Gateway" {...bind("gateway")} />
+      <Text label="DNS servers" help="Separated by commas" {...list("dns", ",")} />
+    </Fields>
+  );
+}
+
+/** The fields keep blanks and empty lines while the user types. */
+export function tidyCloudInit(typed?: CloudInit | null): CloudInit | null {
+  const members = Object.entries(typed ?? {}).map(([key, value]) => [
+    key,
+    Array.isArray(value) ? split(value.join("\n"), /\n/) : value || null,
+  ]);
+  return members.some(([, value]) => value?.length) ? Object.fromEntries(members) : null;
+}
+
+/** The sentence about an empty field that the cluster needs, or "". */
+export function lackOf(spec: Partial<VmSpec>, existing: DiskSpec[] = []): string {
+  if (spec.memory_mib === 0) return "Enter the size of the memory.";
+  if (spec.vcpus === 0) return "Enter the number of virtual CPUs.";
+  const isBlank = (disk: DiskSpec) =>
+    !disk.size_mib && !disk.image && !existing.some(one => one.target === disk.target);
+  return spec.disks?.some(isBlank) ? "Enter the size of each new disk." : "";
+}
+
+export function SizeFields<V extends Partial<VmSpec>>({ value, onChange }: Bound<V>) {
+  return (
+    <>
+      <Size label="Memory" value={value.memory_mib} onChange={n => onChange({ ...value, memory_mib: n ?? 0 })} />
+      <Amount label="Virtual CPUs" value={value.vcpus || null} onChange={n => onChange({ ...value, vcpus: n ?? 0 })} />
+    </>
+  );
+}

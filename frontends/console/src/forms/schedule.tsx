@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The fields for a schedule and for retention, and the dialogs that give them to VMs.
+import type { BriefVm, WholeVm } from "../api/vm";
+import { type Input, command } from "../dialogs/inputs";
+import { openDialog } from "../dialogs/stack";
+import { commandTask } from "../dialogs/task";
+import { ask } from "../lib/daemon";
+import { model, namesOf, stores } from "../lib/model";
+import {
+  DAYS,
+  PERIODS,
+  type Schedule,
+  keepWord,
+  parseKeep,
+  parseSchedule,
+  scheduleText,
+  scheduleWord,
+} from "../lib/schedule";
+import { capital, count, distinct, some } from "../lib/words";
+import type { Action } from "../ui/actions";
+import { Amount, type Bound, Choice, type Choices, Fields, Text, binder } from "../ui/fields";
+import { ToggleGroup, ToggleGroupItem } from "../ui/patternfly";
+import { times, volumeChoices } from "./choices";
+
+const USUAL_KEEP = "3,7d,4w";
+const KINDS: Choices = [
+  ["never", "On demand only"],
+  ["days", "At a time of day"],
+  ["interval", "Every few hours"],
+];
+
+export const withoutStore = (): string | false => !stores().length && "Add a backup store first.";
+
+export function ScheduleFields({
+  value,
+  onChange,
+  label = "Back up",
+  kinds = KINDS,
+}: Bound<string> & { label?: string; kinds?: Choices }) {
+  const schedule = parseSchedule(value);
+  const { kind, days, time } = schedule;
+  const bind = binder({
+    value: schedule,
+    onChange: next => next.days.length && next.time && onChange(scheduleWord(next)),
+  });
+  const toggle = (day: string) => bind("days").onChange(DAYS.filter(one => days.includes(one) !== (one === day)));
+  return (
+    <div className="fields wide">
+      <Choice
+        label={label}
+        choices={kinds}
+        value={kind}
+        onChange={next => bind("kind").onChange(next as Schedule["kind"])}
+      />
+      {kind === "interval" && (
+        <Choice label="Every" choices={times("1h", "2h", "4h", "6h", "12h")} {...bind("interval")} />
+      )}
+      {kind === "days" && (
+        <>
+          <Text label="Time" type="time" help="By the clock of the nodes" {...bind("time")} value={time} />
+          <ToggleGroup isCompact className="wide" aria-label="Days">
+            {DAYS.map(day => (
+              <ToggleGroupItem
+                key={day}
+                text={capital(day)}
+                isSelected={days.includes(day)}
+                onChange={() => toggle(day)}
+              />
+            ))}
+          </ToggleGroup>
+        </>
+      )}
+    </div>
+  );
+}
+
+export function KeepFields({ value, onChange }: Bound<string>) {
+  const bind = binder({ value: parseKeep(value), onChange: next => onChange(keepWord(next)) });
+  return (
+    <div className="fields wide thirds">
+      {Object.entries(PERIODS).map(([unit, period]) => (
+        <Amount key={unit} label={`Keep ${period}`} example="0" {...bind(unit)} />
+      ))}
+    </div>
+  );
+}
+
+function inputsOf({ backup, essence }: WholeVm): Input[] {
+  const disks = essence.disks.filter(disk => !disk.cdrom).map(disk => disk.target);
+  return [
+    {
+      id: "backup=",
+      label: "Schedule",
+      value: backup?.schedule,
+      cleared: "no",
+      field: bound => <ScheduleFields {...bound} />,
+    },
+    {
+      id: "backup_keep=",
+      label: "Retention",
+      value: backup?.keep || USUAL_KEEP,
+      isNeeded: true,
+      field: bound => <KeepFields {...bound} />,
+    },
+    {
+      id: "backup_to=",
+      label: "Backup store",
+      value: backup?.store,
+      choices: [["", "The first one"], ...volumeChoices(stores())],
+    },
+    {
+      id: "backup_skip=",
+      label: "Disks to leave out",
+      value: backup?.skip,
+      cleared: "no",
+      type: "picks",
+      choices: disks,
+    },
+  ];
+}
+
+export const vmSchedule = (name: string): Action =>
+  command(
+    "Schedule backups",
+    "vm set",
+    [name],
+    async () => ({ verb: "Save", needsChange: true, inputs: inputsOf(await ask<WholeVm>({ do: "vm", name })) }),
+    withoutStore(),
+  );
+
+function openPolicy(given?: BriefVm[]): void {
+  const tags = distinct(model.vms.flatMap(vm => vm.tags));
+  const first = given?.[0];
+  const vmsOf = (tag: string) =>
+    namesOf(given ?? model.vms.filter(vm => !vm.is_template && (tag === "*" || vm.tags.includes(tag))));
+  openDialog({
+    title: given ? `Schedule backups: ${count(given.length, "VM")}` : "Schedule backups",
+    verb: "Save",
+    values: {
+      tag: "",
+      schedule: first?.backup_schedule || "02:00",
+      keep: first?.backup_keep || USUAL_KEEP,
+      store: first?.backup_store || stores()[0].name,
+    },
+    form(bound) {
+      const bind = binder(bound);
+      return (
+        <Fields>
+          {!given && (
+            <Choice
+              label="VMs"
+              help="A VM that is added or tagged later is not included."
+              {...bind("tag")}
+              choices={[["*", "All VMs"], ...tags.map((tag): [string, string] => [tag, `With the tag ${tag}`])]}
+            />
+          )}
+          <Choice label="Backup store" choices={volumeChoices(stores())} {...bind("store")} />
+          <ScheduleFields {...bind("schedule")} />
+          <KeepFields {...bind("keep")} />
+        </Fields>
+      );
+    },
+    task({ tag, schedule, keep, store }) {
+      const names = vmsOf(tag);
+      if (!names.length) return "Choose the VMs.";
+      if (!keep) return "Keep at least one restore point.";
+      return {
+        ...commandTask(
+          "vm set",
+          [],
+          [names.join(), `backup=${schedule || "no"}`, `backup_keep=${keep}`, `backup_to=${store}`],
+        ),
+        effect: async () => `${some(names)} would be backed up to ${store}: ${scheduleText(schedule).toLowerCase()}.`,
+      };
+    },
+  });
+}
+
+/** One schedule for several VMs. Without them, the dialog chooses them by a tag. */
+export const backupPolicy = (vms?: BriefVm[]): Action => ({
+  text: "Schedule backups",
+  words: "vm set",
+  unless: withoutStore(),
+  run: () => openPolicy(vms),
+});

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The one editor for a VM's hardware. All its changes are one plan and one `vm apply`.
+import type { TypedVm, VmSpec, WholeVm } from "../api/vm";
+import { openDialog } from "../dialogs/stack";
+import { type Task, applyTask } from "../dialogs/task";
+import { ask } from "../lib/daemon";
+import { vmVolumes } from "../lib/model";
+import { present } from "../lib/words";
+import { Amount, type Bound, Check, Choice, Fields, Picks, Size, Text, binder } from "../ui/fields";
+import { Folded } from "../ui/parts";
+import { CloudInitFields, Disks, Nics, SizeFields, lackOf, tidyCloudInit } from "./devices";
+import { ImageField } from "./image";
+
+export const BOOT_DEVICES: Record<string, string> = { disk: "Disk", cdrom: "CD", network: "Network" };
+const NEW_DISK_MIB = 32 * 1024;
+const LETTERS = [..."abcdefghijklmnopqrstuvwxyz"];
+
+interface Values {
+  spec: VmSpec;
+  restart: boolean;
+  deleteDisks: boolean;
+}
+
+// A new disk or card without a name of its own would be taken for one that the same edit removes.
+function freeTarget(vm: WholeVm, spec: VmSpec): string | undefined {
+  const taken = [...vm.essence.disks, ...(vm.live?.disks ?? []), ...spec.disks].map(disk => disk.target);
+  const bus = vm.essence.disks.find(disk => !disk.cdrom)?.target.startsWith("sd") ? "sd" : "vd";
+  return ["", ...LETTERS]
+    .flatMap(first => LETTERS.map(last => bus + first + last))
+    .find(target => !taken.includes(target));
+}
+
+const randomMac = () =>
+  [0x52, 0x54, 0, ...crypto.getRandomValues(new Uint8Array(3))].map(n => n.toString(16).padStart(2, "0")).join(":");
+
+const removedDisks = (before: VmSpec, now: VmSpec) =>
+  before.disks.map(disk => disk.target).filter(target => !now.disks.some(disk => disk.target === target));
+
+function form(vm: WholeVm, before: VmSpec, bound: Bound<Values>) {
+  const outer = binder(bound);
+  const bind = binder(outer("spec"));
+  const { spec } = bound.value;
+  const removed = removedDisks(before, spec);
+  const newDisk = () => ({
+    target: freeTarget(vm, spec),
+    volume: spec.disks[0]?.volume ?? vmVolumes()[0]?.name,
+    size_mib: NEW_DISK_MIB,
+  });
+  return (
+    <>
+      <Fields>
+        <SizeFields {...outer("spec")} />
+      </Fields>
+      <Disks existing={before.disks} make={newDisk} {...bind("disks")} />
+      {removed.length > 0 && (
+        <Check
+          label={`Delete the data of ${removed.join(", ")}`}
+          help="Otherwise the files stay on their volume."
+          {...outer("deleteDisks")}
+        />
+      )}
+      <Nics existing={before.nics} makeMac={randomMac} {...bind("nics")} />
+      <Fields>
+        <ImageField
+          label="CD"
+          kind="iso"
+          none="Empty"
+          value={spec.cd ?? ""}
+          onChange={id => bind("cd").onChange(id || null)}
+        />
+        <Picks
+          label="Boot order"
+          choices={[...Object.entries(BOOT_DEVICES), ...present(spec.disks.map(disk => disk.target))]}
+          {...bind("boot")}
+        />
+      </Fields>
+      <Folded title="CPU model, firmware and room to grow">
+        <Fields>
+          <Size
+            label="Maximum memory"
+            example="none"
+            help="The memory can grow to this while the VM runs."
+            {...bind("memory_max_mib")}
+          />
+          <Amount label="Maximum virtual CPUs" example="none" {...bind("vcpus_max")} />
+          <Text
+            label="CPU model"
+            offers={["cluster", "2008r2", "defined", "off"]}
+            help="With “cluster”, it gets what all nodes have in common."
+            {...bind("cpu")}
+          />
+          <Choice
+            label="Firmware"
+            isDisabled
+            choices={[
+              ["uefi", "UEFI"],
+              ["bios", "BIOS"],
+            ]}
+            help="It is fixed when a VM is created."
+            {...bind("firmware")}
+          />
+          <Check label="TPM" {...bind("tpm")} />
+        </Fields>
+      </Folded>
+      <Folded title="Cloud-init">
+        <CloudInitFields value={spec.cloud_init} onChange={next => bind("cloud_init").onChange(next ?? null)} />
+      </Folded>
+      {vm.state === "running" && <Check label="Restart the VM if a change needs it" {...outer("restart")} />}
+    </>
+  );
+}
+
+/** Only what has changed is sent, and the ETag makes the cluster refuse it if somebody else has changed the VM meanwhile. */
+function task({ name, etag, spec: before }: TypedVm, { spec, restart, deleteDisks }: Values): Task | string {
+  const differs = ([key, value]: [string, unknown]) =>
+    JSON.stringify(value) !== JSON.stringify(before[key as keyof VmSpec]);
+  const changes: Partial<VmSpec> = Object.fromEntries(Object.entries(spec).filter(differs));
+  if (!Object.keys(changes).length) return "No changes yet.";
+  if (changes.cloud_init) changes.cloud_init = tidyCloudInit(changes.cloud_init);
+  const options = [
+    `--if-match=${etag}`,
+    restart && "--restart",
+    deleteDisks && removedDisks(before, spec).length > 0 && "--delete-disks",
+  ];
+  return lackOf(changes, before.disks) || applyTask(name, changes, options);
+}
+
+export async function openHardware(name: string): Promise<void> {
+  const [typed, vm] = await Promise.all([ask<TypedVm>(["vm", "spec", "--", name]), ask<WholeVm>({ do: "vm", name })]);
+  openDialog<Values>({
+    title: `Hardware of ${name}`,
+    verb: "Save",
+    isWide: true,
+    values: { spec: typed.spec, restart: false, deleteDisks: false },
+    form: bound => form(vm, typed.spec, bound),
+    task: values => task(typed, values),
+  });
+}

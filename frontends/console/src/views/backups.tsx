@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The backups of the whole cluster: by night, as restore points, and at other sites.
+import { backUp, enableClusterBackup, peerActions, pointActions } from "../actions/backup";
+import type { Peer, RestorePoint } from "../api/storage";
+import { command, primary } from "../dialogs/inputs";
+import { backupPolicy, vmSchedule } from "../forms/schedule";
+import { addStore } from "../forms/volume";
+import { useDetail } from "../lib/detail";
+import { useRestorePoints } from "../lib/lists";
+import { model, named, namesOf, status, stores } from "../lib/model";
+import { go, path } from "../lib/route";
+import { keepText, nightOf, scheduleText } from "../lib/schedule";
+import { count, distinct, grouped, some, when } from "../lib/words";
+import { Buttons } from "../ui/actions";
+import { Badge, Facts, Heading, Hint, Loaded, Mark, Panel, Tabs, Tag, Time } from "../ui/parts";
+import { VolumeMeter } from "../ui/states";
+import { DataTable } from "../ui/table";
+import { BackedUpVm, NoStore, RestorePoints } from "./vm_backups";
+
+const NIGHTS = 14;
+
+function Night({ night, points = [] }: { night: number; points?: RestorePoint[] }) {
+  const made = points.filter(point => nightOf(point.at_ms) === night);
+  const isSound = made.some(point => !point.damage && !point.partial && point.verified?.ok !== false);
+  const text = `Night of ${when(night).slice(0, 10)}: ${count(made.length, "restore point")}${made.length && !isSound ? ", in doubt" : ""}`;
+  const tone = isSound ? "good" : "warn";
+  return (
+    <span role="img" aria-label={text} title={text} className={made.length ? tone : ""}>
+      {made.length > 0 && <Mark tone={tone} />}
+    </span>
+  );
+}
+
+function Nights({ points }: { points: RestorePoint[] }) {
+  const byVm = grouped(points, point => [point.vm]);
+  const newest = (name: string) => byVm.get(name)?.[0];
+  // The coming night shows once it has a restore point.
+  const last = new Date(Math.max(nightOf(new Date(model.look.time_ms).setHours(0)), nightOf(points[0]?.at_ms ?? 0)));
+  const nights = Array.from({ length: NIGHTS }, (_, i) => new Date(last).setDate(last.getDate() - NIGHTS + 1 + i));
+  const isOverdue = (name: string) => Boolean(named(status().overdue_backups, name));
+  const names = distinct([...namesOf(model.vms), ...byVm.keys()]);
+  const actions = (name: string) => {
+    const point = newest(name);
+    return [point && pointActions(point)[0], ...(named(model.vms, name) ? [backUp([name]), vmSchedule(name)] : [])];
+  };
+  const days = (
+    <div className="nights">
+      {nights.map(night => (
+        <div key={night}>{new Date(night).getDate()}</div>
+      ))}
+    </div>
+  );
+  return (
+    <DataTable
+      name="backups"
+      prefix=""
+      rows={[...names.filter(isOverdue), ...names.filter(name => !isOverdue(name))]}
+      keyOf={name => name}
+      search="web1"
+      actions={actions}
+      shown={1}
+      empty="There are no VMs yet."
+      columns={[
+        { title: "VM", value: name => name, cell: name => <BackedUpVm name={name} /> },
+        {
+          title: "Nights",
+          head: days,
+          cell: name => (
+            <div className="nights">
+              {nights.map(night => (
+                <Night key={night} night={night} points={byVm.get(name)} />
+              ))}
+            </div>
+          ),
+        },
+        {
+          title: "Newest",
+          value: name => newest(name)?.at_ms ?? 0,
+          cell: name => (
+            <>
+              <Time ms={newest(name)?.at_ms} /> {isOverdue(name) && <Badge tone="warn" text="overdue" />}
+            </>
+          ),
+        },
+      ]}
+    />
+  );
+}
+
+/** Each VM has its own schedule. Those that agree are shown, and changed, together. */
+function Schedules() {
+  const groups = grouped(
+    model.vms.filter(vm => !vm.is_template),
+    vm => [vm.backup_schedule ? `${vm.backup_schedule} ${vm.backup_keep} ${vm.backup_store}` : ""],
+  );
+  return (
+    <Panel title="Schedules">
+      <DataTable
+        name="Schedules"
+        rows={[...groups.values()]}
+        keyOf={([vm]) => vm.name}
+        shown={1}
+        actions={vms => [{ ...backupPolicy(vms), text: "Change" }]}
+        columns={[
+          { title: "When", value: ([vm]) => scheduleText(vm.backup_schedule) },
+          { title: "VMs", cell: vms => some(namesOf(vms), 5) },
+          { title: "Keep", cell: ([vm]) => vm.backup_schedule && (keepText(vm.backup_keep) || "the default") },
+          { title: "Store", cell: ([vm]) => vm.backup_schedule && (vm.backup_store || "the first one") },
+        ]}
+      />
+    </Panel>
+  );
+}
+
+function ByNight() {
+  const own = status().cluster_backup;
+  const ownActions = [
+    own.enabled ? command("Back up now", "cluster backup now") : { ...enableClusterBackup(), text: "Enable" },
+    (own.enabled || own.warning) && command("Disable", "cluster backup disable"),
+  ];
+  return (
+    <>
+      <NoStore />
+      <Panel
+        title={`The last ${NIGHTS} nights`}
+        actions={<Hint>A night is also empty once retention has removed its restore point.</Hint>}
+      >
+        <Loaded answer={useRestorePoints()}>{points => <Nights points={points} />}</Loaded>
+      </Panel>
+      <Schedules />
+      <div className="grid">
+        <Panel title="Backup stores" actions={<Buttons of={[addStore()]} />}>
+          {stores().map(store => (
+            <VolumeMeter key={store.id} volume={store} />
+          ))}
+          {!stores().length && <Hint>None yet. A store is a volume for backups only.</Hint>}
+        </Panel>
+        <Panel title="The cluster's records and keys" actions={<Buttons of={ownActions} />}>
+          <Facts of={{ "Last backup": when(own.last_ms), Store: own.store, Warning: own.enabled && own.warning }} />
+        </Panel>
+      </div>
+    </>
+  );
+}
+
+const Peers = () => (
+  <Panel title="Other sites and vaults" actions={<Buttons of={peerActions()} shown={2} />}>
+    <Loaded answer={useDetail<Peer[]>({ do: "peers" })}>
+      {peers => (
+        <DataTable
+          name="Peers"
+          rows={peers}
+          keyOf={peer => peer.name}
+          actions={peer => [command("Remove", "peer remove", [peer.name])]}
+          shown={1}
+          empty="None. A peer keeps copies that survive the loss of this site."
+          columns={[
+            {
+              title: "Name",
+              cell: peer => (
+                <>
+                  {peer.name}
+                  {peer.vault && <Tag>vault</Tag>}
+                </>
+              ),
+            },
+            { title: "Addresses", cell: peer => peer.addresses.join(", ") },
+            {
+              title: "State",
+              cell: peer =>
+                peer.reached ? (
+                  <Badge tone="good" text="reachable" />
+                ) : (
+                  <>
+                    <Badge tone="warn" text="unreachable" />
+                    <Hint>{peer.problem}</Hint>
+                  </>
+                ),
+            },
+          ]}
+        />
+      )}
+    </Loaded>
+  </Panel>
+);
+
+export const BackupsView = ({ tab }: { tab: string }) => (
+  <>
+    <Heading
+      title="Backups"
+      actions={
+        <Buttons
+          of={[
+            primary(backupPolicy()),
+            tab !== "points" && { text: "Restore a VM", run: () => go(path("backups", "points")) },
+          ]}
+        />
+      }
+    />
+    <Tabs
+      name="Backups"
+      base={["backups"]}
+      titles={{ "": "By night", points: "Restore points", sites: "Other sites" }}
+      value={tab}
+    />
+    {tab === "points" ? (
+      <Panel>
+        <RestorePoints />
+      </Panel>
+    ) : tab === "sites" ? (
+      <Peers />
+    ) : (
+      <ByNight />
+    )}
+  </>
+);

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The balancer: what it recommends, what holds it back, and what its migrations have achieved.
+import { pauseBalancing } from "../actions/cluster";
+import type { Balancer } from "../api/activity";
+import type { Move } from "../api/commands";
+import { runAtOnce } from "../dialogs/dialog";
+import { command, primary } from "../dialogs/inputs";
+import { commandTask } from "../dialogs/task";
+import { changeSetting } from "../forms/setting";
+import { brokenRuleOf, useAdvice } from "../lib/advice";
+import { every, useDetail } from "../lib/detail";
+import { fenceWarning, hosts, model, named } from "../lib/model";
+import { count, duration, joined, percent, person } from "../lib/words";
+import { Buttons } from "../ui/actions";
+import { Badge, Facts, Heading, Hint, Link, Loaded, Notice, Panel } from "../ui/parts";
+import { DataTable } from "../ui/table";
+import { NodesTable } from "./nodes";
+import { OperationsTable } from "./operations";
+
+const SHOWN = 5;
+const MODES: Record<string, string> = {
+  off: "Off",
+  recommend: "Only recommend migrations",
+  automatic: "Migrate automatically",
+};
+
+function fullness(name: string): string {
+  const { load, memory_used_mib: used = 0, memory_mib: memory = 0 } = named(model.nodes, name) ?? {};
+  const cpu = load ? ` and ${percent(load.cpu, load.cpus * 1000)} % of its CPU capacity` : "";
+  return `${name} uses ${percent(used, memory)} % of its memory${cpu}`;
+}
+
+function reasonOf(move: Move, broken: string[]): string {
+  const rule = brokenRuleOf(move.vm, broken);
+  if (move.reason === "clears-way") return "This frees capacity for other VMs that should move.";
+  return `This balances the nodes: ${fullness(move.from)}; ${fullness(move.to)}.${rule ? ` Currently violated: ${rule}.` : ""}`;
+}
+
+/** Its row says what would happen, so the button does not ask again. */
+const follow = ({ vm, to }: Pick<Move, "vm" | "to">) => ({
+  text: `Migrate to ${to}`,
+  words: "vm migrate",
+  run: () => runAtOnce(`Migrate ${vm}`, commandTask("vm migrate", ["--live"], [vm, to])),
+});
+
+export function Recommendations() {
+  const { moves, broken } = useAdvice();
+  return (
+    moves.length > 0 && (
+      <Panel title="Recommendations" actions={<Buttons of={[moves.length > 1 && command("Apply all", "balance")]} />}>
+        {moves.slice(0, SHOWN).map(move => (
+          <div key={`${move.vm} ${move.to}`} className="row">
+            <div className="text">
+              <Link to="vms" name={move.vm} /> should be live-migrated from {move.from} to {move.to}.
+              <Hint>{reasonOf(move, broken)}</Hint>
+              {fenceWarning(move.to) && <Badge tone="warn" text={fenceWarning(move.to)} />}
+            </div>
+            <Buttons of={[follow(move)]} />
+          </div>
+        ))}
+        {moves.length > SHOWN && <Hint>And {count(moves.length - SHOWN, "more migration")}.</Hint>}
+      </Panel>
+    )
+  );
+}
+
+function State({ balancer }: { balancer: Balancer }) {
+  const { mode, pause, moves, findings } = balancer;
+  const actions = [
+    changeSetting("balance.mode", "Change mode"),
+    pause ? command("Resume balancing", "balance resume") : pauseBalancing(),
+  ];
+  return (
+    <>
+      <Panel title="Balancer" actions={<Buttons of={actions} />}>
+        <Facts
+          of={{
+            Mode: MODES[mode] ?? mode,
+            "Not automatic": mode === "automatic" && balancer.why_not_automatic,
+            Paused:
+              pause && joined([`by ${person(pause.who)}, for another ${duration(pause.left_ms)}`, pause.reason], ": "),
+            Waits: !pause && balancer.waits,
+            Budget: `${balancer.budget_left} of ${balancer.budget} migrations per hour are left`,
+          }}
+        />
+        {findings.map((finding, i) => (
+          <Notice key={i} tone="warn">
+            {finding.text}
+          </Notice>
+        ))}
+        <DataTable
+          name="Next migrations"
+          rows={moves}
+          keyOf={move => move.vm}
+          actions={move => [follow(move)]}
+          shown={1}
+          empty="The balancer has no migration planned."
+          columns={[
+            { title: "VM", cell: move => <Link to="vms" name={move.vm} /> },
+            { title: "Migration", cell: move => `${move.from} → ${move.to}` },
+            { title: "Why", cell: move => move.why },
+          ]}
+        />
+      </Panel>
+      <Recommendations />
+      <Panel title="Load of the nodes">
+        <NodesTable nodes={hosts()} />
+      </Panel>
+      <Panel title="Recent migrations by the balancer">
+        <OperationsTable name="Balanced" rows={balancer.recent} />
+      </Panel>
+    </>
+  );
+}
+
+export const BalancingView = () => (
+  <>
+    <Heading
+      title="Balancing"
+      actions={<Buttons of={[primary(command("Balance", "balance")), command("Consolidate", "consolidate")]} />}
+    />
+    <Loaded
+      answer={useDetail<Balancer>({ do: "balance" }, { stamp: `${model.look.index} ${every(30)}`, pace: "list" })}
+    >
+      {balancer => <State balancer={balancer} />}
+    </Loaded>
+  </>
+);

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Events, newest first.
+import type { ClusterEvent } from "../api/activity";
+import { useDetail } from "../lib/detail";
+import { model, named } from "../lib/model";
+import { path } from "../lib/route";
+import { person } from "../lib/words";
+import { Badge, Empty, Heading, Link, Loaded, Panel, Tabs, Time } from "../ui/parts";
+import { DataTable } from "../ui/table";
+import { Operations, SEARCHED_EVENTS } from "./operations";
+
+const useEvents = (limit: number) => useDetail<ClusterEvent[]>({ do: "events", limit }, { pace: "list" });
+
+function Subject({ text }: { text: string }) {
+  const [kind, name] = text.split(" ");
+  const records: { name: string }[] = { vm: model.vms, node: model.nodes, volume: model.volumes }[kind] ?? [];
+  return named(records, name) ? <Link to={`${kind}s`} name={name} /> : <strong>{text}</strong>;
+}
+
+export function RecentEvents({ about, shown }: { about?: string; shown: number }) {
+  const line = ({ id, time_ms: ms, severity, subject, text }: ClusterEvent) => (
+    <li key={id}>
+      <Time ms={ms} />
+      <span>
+        {severity !== "info" && <Badge text={severity} />} {!about && <Subject text={subject} />} {person(text)}
+      </span>
+    </li>
+  );
+  return (
+    <Panel title="Recent events" actions={<a href={path("events")}>All events</a>}>
+      <Loaded answer={useEvents(about ? SEARCHED_EVENTS / 4 : shown)}>
+        {all => {
+          const events = all
+            .filter(event => !about || event.subject === about)
+            .slice(-shown)
+            .reverse();
+          return events.length ? <ul className="events">{events.map(line)}</ul> : <Empty>No recent events.</Empty>;
+        }}
+      </Loaded>
+    </Panel>
+  );
+}
+
+const EventsTable = () => (
+  <Loaded answer={useEvents(SEARCHED_EVENTS)}>
+    {all => (
+      <DataTable
+        name="events"
+        prefix=""
+        rows={[...all].reverse()}
+        keyOf={event => event.id}
+        search="web1 warning"
+        columns={[
+          { title: "Time", value: event => event.id, cell: event => <Time ms={event.time_ms} /> },
+          {
+            title: "Severity",
+            value: event => event.severity,
+            cell: ({ severity }) => (severity === "info" ? "info" : <Badge text={severity} />),
+          },
+          { title: "Subject", value: event => event.subject, cell: event => <Subject text={event.subject} /> },
+          { title: "Event", value: event => person(event.text) },
+        ]}
+      />
+    )}
+  </Loaded>
+);
+
+export const EventsView = ({ tab }: { tab: string }) => (
+  <>
+    <Heading title="Events" />
+    <Tabs name="Events" base={["events"]} titles={{ "": "Events", operations: "Tasks" }} value={tab} />
+    <Panel>{tab ? <Operations search="web1 failed" /> : <EventsTable />}</Panel>
+  </>
+);

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The frame, and the weekly tasks that daily.js lacks. It follows journey.js, and begins with the running VM app.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { readdirSync } from "node:fs";
+import { ctl, lab, open, serve, steps, until } from "./browser.js";
+
+const { lab_dir: labDir, CONSOLE_SCRATCH: scratch } = process.env;
+const ui = await open(await serve("n1", "alice"));
+const { keyboard } = ui.page;
+const spec = name => ctl("vm", "spec", name).spec;
+const refusal = ui.dialog.locator(".notice.bad");
+const tree = ui.body.getByRole("tree");
+
+// This serves the installer within n1, and accepts the webhooks of all nodes. It ends with its node.
+const WEB = "http://10.77.0.1:8080";
+spawn(`${labDir}/lab`, ["exec", "n1", "python3", "-c", `
+import http.server as web, os
+class Handler(web.SimpleHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(204)
+        self.end_headers()
+os.chdir("/clusterstorage/iso")
+web.ThreadingHTTPServer(("10.77.0.1", 8080), Handler).serve_forever()`], { stdio: "ignore" });
+
+async function fromRow(name, action) {
+  await ui.button(`Actions for ${name}`).click();
+  await ui.choose(action);
+}
+
+await steps({
+  async "the search finds an action, which clones the running VM"() {
+    await ui.main.focus();
+    await keyboard.press("Control+k");
+    await keyboard.type("app");
+    await ui.audit("search");
+    await keyboard.type(" clon\n");
+    await ui.fill({ "New name": "twin", "Leave the clone off": false });
+    await ui.confirm("Clone");
+    await ui.button("Tasks").click();
+    await ui.sees("alice", ui.row("Clone of twin"));
+    await ui.audit("tasks");
+    await ui.button("Tasks").click();
+  },
+
+  async "memory, a disk and a card are one plan, which is refused after another user's change"() {
+    await ui.go("vms/twin/hardware");
+    await ui.button("Edit hardware").click();
+    await ui.dialog.waitFor();
+    ctl("vm", "set", "twin", "priority=low");
+    await ui.fill({ Memory: "128" });
+    await refusal.waitFor();
+    await ui.close();
+    await ui.button("Edit hardware").click();
+    await ui.button("Add disk").click();
+    await ui.fill({ Size: "2" }, ui.device("Disk vdb"));
+    await ui.button("Add network card").click();
+    await ui.fill({ Memory: "128" });
+    await ui.sees("64 MiB → 128 MiB", ui.dialog);
+    await ui.audit("hardware-editor");
+    await ui.confirm("Save");
+    const { memory_mib: memory, disks, nics } = spec("twin");
+    assert.deepEqual([memory, disks.map(disk => disk.size_mib), nics.map(nic => nic.bridge)], [128, [1024, 2048], ["br0", "br0"]]);
+  },
+
+  async "a table keeps its search and order in the address, and the selected VMs get a rule"() {
+    await ui.go("vms");
+    await ui.button("Name").click();
+    await ui.button("Name").click();
+    await ui.body.getByLabel("Search VMs").fill("not state:stopped");
+    await ui.page.waitForURL(/sort=-name.*stopped/);
+    await ui.page.reload();
+    assert.match(await ui.main.locator("tbody").innerText(), /twin[^]*app[^]*not on power loss/);
+    assert.equal(await ui.body.getByLabel("Search VMs").inputValue(), "not state:stopped");
+    await ui.body.getByLabel("Select twin").click();
+    await ui.body.getByLabel("Select app").click();
+    await ui.row("twin").click({ button: "right" });
+    await ui.audit("menu");
+    await ui.choose("Add rule");
+    await ui.fill({ Name: "pair" });
+    await ui.shot("add-rule");
+    await ui.confirm("Save");
+    await ui.go("rules");
+    await ui.sees(/app.*twin/, ui.row("Keep apart"));
+    await ui.audit("rule-list");
+    await ui.act("Remove");
+    assert.deepEqual(spec("app").rules.apart, []);
+  },
+
+  async "a schedule is given to the VMs of a tag"() {
+    await ui.go("backups");
+    await ui.button("Schedule backups").click();
+    await ui.fill({ "VMs": "prod", "Time": "22:30", "Keep monthly": "6" });
+    await ui.button("Sun").click();
+    await ui.audit("schedule");
+    await ui.confirm("Save");
+    await ui.sees("6 monthly", ui.row("Sat at 22:30"));
+    assert.equal(spec("app").backup.keep.monthly, 6);
+  },
+
+  async "a refusal offers its remedy; a removed VM leaves orphans, and is restored from the list"() {
+    await fromRow("twin", "Back up now");
+    await ui.confirm("Back up now");
+    // The guest ignores the power button.
+    ctl("vm", "set", "twin", "stop_timeout=1s");
+    await tree.getByText("twin").click({ button: "right" });
+    await ui.choose("Remove");
+    await ui.sees("twin must be off", refusal);
+    await ui.shot("remedy");
+    await ui.act("Shut down", {}, { within: refusal });
+    await ui.confirm("Remove");
+    await ui.go("volumes/data1");
+    await ui.sees("orphan", ui.row("twin/vdb"));
+    await ui.audit("content");
+    await ui.button("Delete", ui.row("twin/vdb")).click();
+    await ui.confirmByName("Delete", "vdb.qcow2");
+    assert(!readdirSync(`${labDir}/shared/twin`).includes("vdb.qcow2"));
+    await ui.go("backups");
+    await ui.sees("not in the cluster", ui.row("twin"));
+    await ui.shot("nights");
+    await ui.act("Restore", {}, { within: ui.row("twin") });
+    assert.equal(spec("twin").disks.length, 2);
+  },
+
+  async "a template gives a new VM with cloud-init"() {
+    await ui.go("vms");
+    await fromRow("twin", "Convert to template");
+    await ui.confirm("Convert to template");
+    await ui.button("New VM", ui.panel("Templates")).click();
+    await ui.button(/^Cloud-init/).click();
+    await ui.fill({ "Name": "child", "User": "admin", "Linked clone": true, "Start it now": false });
+    await ui.confirm("Create VM");
+    assert.equal(spec("child").cloud_init.user, "admin");
+  },
+
+  async "an upload with a wrong checksum leaves nothing, and an image from a URL becomes a VM"() {
+    await ui.go("volumes");
+    await ui.button("Upload").click();
+    await ui.dialog.getByLabel("File", { exact: true }).setInputFiles(`${scratch}/installer.iso`);
+    await ui.fill({ "Save as": "wrong.iso", "Checksum": "0".repeat(64) });
+    await ui.button("Upload", ui.dialog).click();
+    await ui.sees(/checksum/i, refusal);
+    assert.deepEqual(readdirSync(`${labDir}/shared/iso`), ["installer.iso"]);
+    await ui.button("From a URL").click();
+    await ui.fill({ "URL": `${WEB}/installer.iso`, "Save as": "cloud.raw", "Checksum": "" });
+    await ui.confirm("Upload");
+    const values = { "Name": "cloud", "Memory": "0.125", "Size": "1", "Start it now": false };
+    await ui.act("New VM", values, { within: ui.row("cloud.raw"), verb: "Create VM" });
+    lab(["exec", "n1", "qemu-img", "compare", "/clusterstorage/images/cloud.raw", ctl("vm", "spec", "cloud").status.disks[0].path]);
+  },
+
+  async "a wrong password of a fence device is not saved, and can be corrected"() {
+    await ui.go("nodes/n3");
+    await ui.button("Change", ui.row("bmc-n3")).click();
+    assert.equal(await ui.dialog.getByLabel("Port", { exact: true }).inputValue(), "9003");
+    await ui.fill({ Password: "wrong" });
+    await ui.button("Test and save").click();
+    await refusal.waitFor();
+    await ui.shot("wrong-password");
+    ctl("fence", "test", "bmc-n3");
+    await ui.fill({ Password: "test" });
+    await ui.confirm("Test and save");
+  },
+
+  async "a webhook is added and tested"() {
+    await ui.go("settings/notifications");
+    assert.doesNotMatch(await ui.act("Add channel", { Name: "ops", Kind: "webhook", URL: WEB }), /clusterctl/);
+    await ui.act("Test");
+    await ui.sees(/^n3$/, ui.row("ops"));
+  },
+
+  async "a console has a window of its own"() {
+    await ui.go("vms/app/screen");
+    const [popup] = await Promise.all([ui.page.waitForEvent("popup"), ui.button("New window").click()]);
+    await popup.getByText("connected").waitFor();
+    await popup.close();
+  },
+
+  async "patching is started, not done, and has a log"() {
+    await ui.go("nodes");
+    await ui.button("Patch nodes").click();
+    await ui.button("More options").click();
+    await ui.fill({ "How": "Run a command", "Command": "echo '<b>'$((6*7))", "Reboot": "Never", "Only these nodes, in this order": "n2" });
+    assert.match(await ui.confirm("Patch nodes"), /: started/);
+    await ui.sees("Done. Requested by alice");
+    await ui.button("Show the log").click();
+    await ui.sees("<b>42", ui.dialog);
+    await ui.close();
+  },
+
+  async "a failover leaves a mark in the graphs, and the dead node is powered on"() {
+    await ui.go("settings?q=fence.after");
+    await ui.act("Change", { Value: "off" }, { verb: "Save" });
+    if (ctl("vm", "show", "app").owner_name !== "n3") ctl("vm", "migrate", "app", "n3");
+    lab(["kill", "n3"]);
+    await ui.go("vms/app");
+    await ui.sees(/Restarted on n\d, because n3 was lost/);
+    await ui.body.getByAltText("Screen of app").waitFor();
+    await ui.shot("restarted");
+    await ui.button("Year").click();
+    const plot = ui.main.locator(".u-over").first();
+    await until("the pointer names the mark", async () => {
+      await plot.hover({ position: { x: (await plot.boundingBox()).width - 2, y: 20 } });
+      return /n3 was lost/.test(await ui.main.locator(".graph").first().innerText());
+    });
+    await ui.go("");
+    await ui.act("Power on", {}, { within: ui.node("n3") });
+    await ui.sees(/^up$/, ui.node("n3"));
+  },
+});
