@@ -165,9 +165,11 @@ class Session {
   }
 }
 
-export async function open(server) {
+/** `prepare` runs in each frame before its own scripts. */
+export async function open(server, prepare = () => {}) {
   const permissions = ["clipboard-read", "clipboard-write"];
   const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", permissions });
+  await context.addInitScript(prepare);
   const session = new Session(await context.newPage());
   sessions.push(session);
   context.on("request", request => {

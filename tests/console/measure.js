@@ -21,19 +21,31 @@ const searchMs = field => field.evaluate(async (input, queries) => {
   return times;
 }, QUERIES);
 
+/** Notes when the overview has been painted, by the clocks of the page and of Cockpit's shell around it. */
+function timeFirstView() {
+  window.firstView = new Promise(resolve => {
+    const painted = () => resolve({ page: performance.now(), shell: window.top.performance.now() });
+    const look = () => document.querySelector(".figures") ? setTimeout(painted) : window.requestAnimationFrame(look);
+    if (window.location.pathname.includes("/clusterd/")) look();
+  });
+}
+
 const server = await serve("n1");
 const firstViews = [];
 const figures = {};
 for (let i = 0; i < Number(process.argv[2]); i++) {
-  // Each page has an empty cache. The clock of the top window includes the start of Cockpit's shell.
-  const ui = await open(server);
-  firstViews.push(await ui.page.evaluate(() => performance.now()));
+  // Each page has an empty cache, and comes to rest before the next one opens.
+  const ui = await open(server, timeFirstView);
+  firstViews.push(await ui.body.evaluate(() => window.firstView));
+  await ui.go("");
   if (i > 0) continue;
   await ui.go("vms");
   figures.table_search_ms = median(await searchMs(ui.body.getByLabel("Search VMs")));
   figures.search_ms = median(await searchMs(ui.body.getByLabel("Search the cluster")));
   await ui.go("");
 }
-console.log(JSON.stringify({ first_view_ms: median(firstViews), ...figures }));
+figures.first_view_ms = median(firstViews.map(times => times.page));
+figures.with_shell_ms = median(firstViews.map(times => times.shell));
+console.log(JSON.stringify(figures));
 await once(process.stdin.resume(), "end");
 await closeBrowser();

@@ -3,7 +3,7 @@
 import type { BriefVm, Disk, Reach, Snapshot, WholeVm } from "../api/vm";
 import { type FormDesign, type Input, MORE, command, primary, report } from "../dialogs/inputs";
 import { openDialog } from "../dialogs/stack";
-import { commandTask, whyNoApply } from "../dialogs/task";
+import { type Task, applyTask, commandTask, whyNoApply } from "../dialogs/task";
 import { volumeChoices, volumeInput } from "../forms/choices";
 import { ImageField } from "../forms/image";
 import { addRule } from "../forms/rule";
@@ -13,7 +13,7 @@ import { openMigrate } from "../forms/vm_migrate";
 import { newVm } from "../forms/vm_new";
 import { vmSettings } from "../forms/vm_settings";
 import { ask } from "../lib/daemon";
-import { isOff, namesOf } from "../lib/model";
+import { hasRole, isOff, namesOf } from "../lib/model";
 import { go, path, route } from "../lib/route";
 import { count, when } from "../lib/words";
 import type { Action, Actions } from "../ui/actions";
@@ -205,19 +205,28 @@ export const attachDisk = (name: string): Action =>
   });
 
 /** A reboot keeps QEMU, and with it the old hardware, so only a stop and a start apply an edit. */
-export function restartToApply(name: string, unless?: Action["unless"]): Action {
+function restartTask(name: string): Task {
+  const effect = `${name} would be shut down, and started with the changes.`;
+  if (hasRole("administrator") && !whyNoApply())
+    return { ...applyTask(name, {}, ["--restart"]), effect: async () => effect };
+  // An operator, and a cluster at an older feature level, need two commands.
   const [stop, begin] = ["vm stop", "vm start"].map(words => commandTask(words, [], [name]));
-  const task = {
+  return {
     danger: true,
     line: `${stop.line} && ${begin.line}`,
     effect: async () =>
-      `${name} would be shut down, and started with the changes. ` +
-      "If it cannot start with them, it stays off. Keep this page open until it runs again.",
+      `${effect} If it cannot start with them, it stays off. Keep this page open until it runs again.`,
     go: () => stop.go().then(ran => (ran.exit ? ran : begin.go())),
   };
-  const run = () => openDialog({ title: `Restart to apply: ${name}`, verb: "Restart", values: {}, task: () => task });
-  return { text: "Restart to apply", words: "vm stop", unless, run };
 }
+
+export const restartToApply = (name: string, unless?: Action["unless"]): Action => ({
+  text: "Restart to apply",
+  words: "vm stop",
+  unless,
+  run: () =>
+    openDialog({ title: `Restart to apply: ${name}`, verb: "Restart", values: {}, task: () => restartTask(name) }),
+});
 
 function powerActions(vm: BriefVm): Actions {
   const { name, memory_mib, vcpus, seen_reason: reason } = vm;

@@ -23,8 +23,13 @@ export interface Process {
  * Runs a program as the user who logged in. It never asks for Cockpit's administrative access: the events would name root.
  * onEnd is not called after close().
  */
-export function spawn(argv: string[], onData: (bytes: Uint8Array) => void, onEnd: (problem: string) => void): Process {
-  const channel = cockpit.channel({ payload: "stream", spawn: argv, binary: true, err: "message" });
+export function spawn(
+  argv: string[],
+  onData: (bytes: Uint8Array) => void,
+  onEnd: (problem: string) => void,
+  options: { batch?: number; latency?: number } = {},
+): Process {
+  const channel = cockpit.channel({ payload: "stream", spawn: argv, binary: true, err: "message", ...options });
   let closed = false;
   channel.addEventListener("message", (_, bytes) => onData(bytes));
   channel.addEventListener("close", (_, end) => {

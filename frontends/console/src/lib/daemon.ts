@@ -34,6 +34,8 @@ class Relay {
         for (const id of this.#waiting.keys())
           this.#receive({ id, last: true, error: { text: problem || "the connection was closed" } });
       },
+      // The first view of a large cluster has megabytes, which would otherwise arrive in thousands of small messages.
+      { batch: 64 * 1024, latency: 5 },
     );
   }
 

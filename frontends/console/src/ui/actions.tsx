@@ -102,7 +102,9 @@ export function MenuButton({ text, isIcon, actions }: { text: string; isIcon?: b
     openMenu.set(openMenu.value?.opener === opener ? null : { actions: () => latest.current(), opener, x, y });
   };
   return isIcon ? (
-    <Button size="sm" variant="plain" aria-haspopup="menu" aria-label={text} icon={<MoreIcon />} onClick={onClick} />
+    <button type="button" className="kebab" aria-haspopup="menu" aria-label={text} onClick={onClick}>
+      <MoreIcon />
+    </button>
   ) : (
     <Button size="sm" variant="secondary" aria-haspopup="menu" icon={<DownIcon />} iconPosition="end" onClick={onClick}>
       {text}

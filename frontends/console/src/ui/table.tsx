@@ -131,14 +131,15 @@ export function DataTable<T>(props: Props<T>) {
   const menuOf = (row: T) =>
     bulk && selection.rows.length > 1 && selection.has(row) ? bulk(selection.rows) : (actions?.(row) ?? []);
 
+  // A search builds a page of rows for each letter, and PatternFly's cells take too long for that.
   const line = (row: T) => (
-    <Tr
+    <tr
       key={keyOf(row)}
       className={selection.has(row) ? "selected" : ""}
       onContextMenu={event => showContextMenu(event, () => menuOf(row))}
     >
       {bulk && (
-        <Td className="select">
+        <td className="select">
           <input
             type="checkbox"
             readOnly
@@ -146,19 +147,19 @@ export function DataTable<T>(props: Props<T>) {
             checked={selection.has(row)}
             onClick={event => selection.click(row, event)}
           />
-        </Td>
+        </td>
       )}
       {columns.map(({ title, cell, value }) => (
-        <Td key={title} dataLabel={title}>
+        <td key={title} data-label={title}>
           {(cell ?? value)?.(row)}
-        </Td>
+        </td>
       ))}
       {actions && (
-        <Td className="actions">
+        <td className="actions">
           <RowActions name={keyOf(row)} actions={() => actions(row)} shown={shown} />
-        </Td>
+        </td>
       )}
-    </Tr>
+    </tr>
   );
 
   return (
