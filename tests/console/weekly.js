@@ -163,6 +163,22 @@ await steps({
     await ui.confirm("Test and save");
   },
 
+  async "the cluster accepts the plans of the rarer forms"() {
+    for (const [path, row, action, values] of [
+      ["nodes", "n2", "Settings", { "Failure domain": "rack2" }],
+      ["nodes", "n2", "Reboot", {}],
+      ["vms", "cloud", "Rename", { "New name": "sky" }],
+      ["vms/app/hardware", "vda", "Move", { "Volume": "data1", "Format": "raw", "Rate limit": "50" }],
+      ["backups", "app", "Schedule backups", { "Back up": "Every few hours", "Keep daily": "14" }],
+    ]) {
+      await ui.go(path);
+      await fromRow(row, action);
+      await ui.fill(values);
+      await ui.sees("checked by the cluster", ui.dialog);
+      await ui.close();
+    }
+  },
+
   async "a webhook is added and tested"() {
     await ui.go("settings/notifications");
     assert.doesNotMatch(await ui.act("Add channel", { Name: "ops", Kind: "webhook", URL: WEB }), /clusterctl/);
