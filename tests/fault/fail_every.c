@@ -492,6 +492,9 @@ static void tell_story(void)
 	    "{'memory_mib': 600, 'vcpus': 1, 'virt_type': 'qemu', 'digest': 3}, "
 	    "'how': {'kind': 'disk', 'device': 'vdb', 'xml': '<disk/>'}, 'text': 'has vdb'}}");
 	pass(3000);
+	ask("{'vm_set': {'name': 'aa', 'changes': [{'key': 'tags', 'value': 'shop'}]}, 'also': "
+	    "{'settings': [{'set': {'name': 'bb', 'changes': [{'key': 'tags', 'value': "
+	    "'shop'}]}}]}}");
 	ask("{'vm_move': {'name': 'aa', 'to': 3, 'how': 'live'}}");
 	pass(5000);
 	world_save_slowly(test.world, true);
