@@ -88,6 +88,7 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 	json_object_set_new(row, "partial", json_boolean(backup_point_is_partial(point)));
 	json_object_set_new(row, "received", json_boolean(*point->from));
 	json_object_set_new(row, "encrypted", json_boolean(backup_point_is_encrypted(point)));
+	json_object_set_new(row, "in_cluster", json_boolean(vm->is_in_cluster));
 	json_object_set_new(row, "pinned", json_boolean(pin.is_pinned));
 	set_clean_text(row, "note", pin.note);
 	set_clean_text(row, "skipped", "");

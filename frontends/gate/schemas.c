@@ -116,6 +116,7 @@ static const struct shape {
 		ALWAYS("disks", "StoredDisk[]", "its disks"),
 		ALWAYS("for_replica", "boolean", "it was created for a replica"),
 		ALWAYS("partial", "boolean", "it lacks a disk of the VM"),
+		ALWAYS("in_cluster", "boolean", "the cluster has a VM with this UUID"),
 		ALWAYS("received", "boolean", "it came from a peer"),
 		ALWAYS("encrypted", "boolean", "it is encrypted"),
 		ALWAYS("pinned", "boolean", "retention does not remove it"),

@@ -57,7 +57,8 @@ await steps({
     await ui.act("Add store", shared("store", process.env.CONSOLE_STORE));
     await until("all nodes have both", () => ctl("volume", "list").every(volume => !volume.missing_on.length));
     await ui.go("backups");
-    await ui.act("Enable", { Passphrase: "a long passphrase for the office" }, { verb: "Enable cluster backups" });
+    const Passphrase = "a long passphrase for the office";
+    await ui.act("Enable", { Passphrase, "Passphrase again": Passphrase }, { verb: "Enable cluster backups" });
   },
 
   async "an ISO is uploaded from within New VM"() {

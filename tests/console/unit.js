@@ -27,6 +27,12 @@ test("a form sends only changed keys, and no secret in its arguments", () => {
   assert.equal(inputsTask("x set", ["n"], { inputs }, { "b=": "", "password=": "p" }).line, "clusterctl x set --secret-stdin n b=none");
 });
 
+test("a new passphrase must be typed twice", () => {
+  const inputs = [{ id: "p=", isSecret: true, isRepeated: true }];
+  assert.match(inputsTask("x", [], { inputs }, { "p=": "one", "again p=": "onw" }), /twice/);
+  assert.equal(inputsTask("x", [], { inputs }, { "p=": "one", "again p=": "one" }).line, "clusterctl x --secret-stdin");
+});
+
 test("schedules and retention survive the form", () => {
   assert.deepEqual(["no", "2:30", "every 4h", "fri-mon,wed 22:00"].map(text => scheduleWord(parseSchedule(text))),
     ["", "02:30", "every 4h", "mon,wed,fri,sat,sun 22:00"]);
@@ -69,7 +75,7 @@ for (const [words, value, args, options, name, yes] of [
   ["vm accept", null, ["a"], { changed: true }, "", []],
   ["vm accept", null, ["a"], { "not-running": true }, "a", ["--yes"]],
   ["vm apply", null, ["a", "-"], { "delete-disks": true }, "a", ["--yes"]],
-  ["image remove", null, ["data1:a/vda.qcow2"], {}, "vda.qcow2", ["--yes"]],
+  ["image remove", null, ["data1:a/vda.qcow2"], {}, "a/vda.qcow2", ["--yes"]],
   ["vm import", null, ["a.xml"], {}, "", []],
   ["vm backup remove", null, ["a", "2026"], {}, "", ["--yes"]],
   ["vm backup remove", null, ["a"], { all: true }, "a", ["--yes"]],

@@ -50,18 +50,17 @@ await steps({
     await ui.dialog.waitFor();
     ctl("vm", "set", "twin", "priority=low");
     await ui.fill({ Memory: "128" });
-    await refusal.waitFor();
-    await ui.close();
-    await ui.button("Edit hardware").click();
+    await ui.button("Reload", refusal).click();
+    await refusal.waitFor({ state: "detached" });
     await ui.button("Add disk").click();
     await ui.fill({ Size: "2" }, ui.device("Disk vdb"));
     await ui.button("Add network card").click();
-    await ui.fill({ Memory: "128" });
     await ui.sees("64 MiB → 128 MiB", ui.dialog);
     await ui.audit("hardware-editor");
     await ui.confirm("Save");
     const { memory_mib: memory, disks, nics } = spec("twin");
     assert.deepEqual([memory, disks.map(disk => disk.size_mib), nics.map(nic => nic.bridge)], [128, [1024, 2048], ["br0", "br0"]]);
+    assert.equal(ctl("vm", "show", "twin").priority, "low");
   },
 
   async "a table keeps its search and order in the address, and the selected VMs get a rule"() {
@@ -89,9 +88,13 @@ await steps({
   },
 
   async "a schedule is given to the VMs of a tag"() {
+    ctl("vm", "set", "app", "backup_keep=7y");
     await ui.go("backups");
+    await ui.act("Schedule backups", { VMs: "All VMs" }, { verb: "Save" });
+    assert.equal(spec("app").backup.keep.yearly, 7);
     await ui.button("Schedule backups").click();
-    await ui.fill({ "VMs": "prod", "Time": "22:30", "Keep monthly": "6" });
+    await ui.fill({ "VMs": "prod", "Time": "22:30", "Change the retention": true, "Keep monthly": "6" });
+    await ui.sees("The retention of app would be lowered", ui.dialog);
     await ui.button("Sun").click();
     await ui.audit("schedule");
     await ui.confirm("Save");
@@ -114,7 +117,7 @@ await steps({
     await ui.sees("orphan", ui.row("twin/vdb"));
     await ui.audit("content");
     await ui.button("Delete", ui.row("twin/vdb")).click();
-    await ui.confirmByName("Delete", "vdb.qcow2");
+    await ui.confirmByName("Delete", "twin/vdb.qcow2");
     assert(!readdirSync(`${labDir}/shared/twin`).includes("vdb.qcow2"));
     await ui.go("backups");
     await ui.sees("not in the cluster", ui.row("twin"));
@@ -148,6 +151,33 @@ await steps({
     const values = { "Name": "cloud", "Memory": "0.125", "Size": "1", "Start it now": false };
     await ui.act("New VM", values, { within: ui.row("cloud.raw"), verb: "Create VM" });
     lab(["exec", "n1", "qemu-img", "compare", "/clusterstorage/images/cloud.raw", ctl("vm", "spec", "cloud").status.disks[0].path]);
+  },
+
+  async "a VM does not inherit the restore points of an earlier one with its name"() {
+    ctl("vm", "backup", "now", "cloud");
+    ctl("vm", "remove", "cloud", "--yes");
+    ctl("vm", "rename", "child", "cloud");
+    await ui.go("backups");
+    await ui.sees("never", ui.row("cloud"));
+    await ui.act("Restore", {}, { within: ui.row("not in the cluster") });
+    assert.equal(spec("cloud-restored").disks.length, 1);
+    await ui.go("backups/points");
+    const values = { "Directory": `${labDir}/store`, "VM": "app", "New name": "again" };
+    await ui.act("Restore from a vault or directory", values, { verb: "Restore" });
+    assert.equal(spec("again").memory_mib, 64);
+  },
+
+  async "a drain that may shut VMs down is planned again"() {
+    const node = ctl("vm", "show", "app").owner_name;
+    await ui.go(`nodes/${node}/drain`);
+    await ui.fill({ "I will power the node off": true }, ui.main);
+    await ui.row("app").first().waitFor();
+    ctl("vm", "set", "app", `owners=${node}`);
+    await ui.button(`Drain ${node}`).click();
+    await ui.sees("app cannot be placed", ui.dialog);
+    await ui.dialog.locator("button.pf-m-danger:enabled").waitFor();
+    await ui.close();
+    ctl("vm", "set", "app", "owners=all");
   },
 
   async "a wrong password of a fence device is not saved, and can be corrected"() {

@@ -5,6 +5,7 @@ import type { Replica } from "../api/vm";
 import { type FormDesign, type Input, MORE, type Way, command, report } from "../dialogs/inputs";
 import { times, volumeChoices, volumeInput } from "../forms/choices";
 import { withoutStore } from "../forms/schedule";
+import { ask } from "../lib/daemon";
 import { model, named, namesOf, stores } from "../lib/model";
 import { some, when } from "../lib/words";
 import type { Action, Actions } from "../ui/actions";
@@ -12,6 +13,17 @@ import { Copyable, Facts, Hint } from "../ui/parts";
 
 const AS_COPY = "As a new VM";
 const FORCE: Input = { id: "--force", label: "Even if the other site may have the VM", type: "check", group: MORE };
+
+const PASSPHRASE: Input = {
+  id: "passphrase=",
+  label: "Passphrase",
+  help: "It is needed for an encrypted restore point whose key this cluster does not have.",
+  type: "password",
+  isSecret: true,
+};
+
+/** A removed VM goes by its UUID, because another VM may have its name by now. */
+export const ownerOf = (point: RestorePoint): string => (point.in_cluster ? point.vm : point.uuid);
 
 export const backUp = (names: string[]): Action =>
   command(
@@ -28,26 +40,31 @@ export const backUp = (names: string[]): Action =>
     withoutStore(),
   );
 
-function restoreWays({ vm, disks }: RestorePoint): Record<string, Way> {
+function restoreWays({ vm, disks, encrypted, in_cluster: isInCluster }: RestorePoint): Record<string, Way> {
   const targets = disks.map(disk => disk.target);
   const volume = volumeInput("Where the disks were");
-  const exists = named(model.vms, vm);
+  const passphrase = encrypted && PASSPHRASE;
   return {
-    ...(!exists && { "As the VM that it was": { inputs: [volume] } }),
+    ...(!named(model.vms, vm) && { "As the VM that it was": { inputs: [volume, passphrase] } }),
     [AS_COPY]: {
       about: `Its guest will have the host name and the IP addresses of ${vm}.`,
-      inputs: [{ id: "--as", label: "New name", value: `${vm}-restored`, isNeeded: true }, volume],
+      inputs: [{ id: "--as", label: "New name", value: `${vm}-restored`, isNeeded: true }, volume, passphrase],
     },
-    ...(exists && {
+    ...(isInCluster && {
       "In place of its current disks": {
         fixed: ["--in-place"],
-        inputs: [{ id: "--disk", label: "Disk", choices: [["", "All disks"], ...targets] }, volume],
+        inputs: [
+          { id: "--disk", label: "Disk", choices: [["", "All disks of this restore point"], ...targets] },
+          volume,
+          passphrase,
+        ],
       },
     }),
     "One disk to a file": {
       inputs: [
         { id: "--disk", label: "Disk", choices: targets, isNeeded: true },
         { id: "--to", label: "File", isNeeded: true },
+        passphrase,
       ],
     },
   };
@@ -55,7 +72,7 @@ function restoreWays({ vm, disks }: RestorePoint): Record<string, Way> {
 
 export function pointActions(point: RestorePoint): Actions {
   const act = (text: string, word: string, design: FormDesign = {}) =>
-    command(text, `vm backup ${word}`, [point.vm, point.point], {
+    command(text, `vm backup ${word}`, [ownerOf(point), point.point], {
       title: `${text}: ${point.vm} as of ${when(point.at_ms)}`,
       ...design,
     });
@@ -65,7 +82,10 @@ export function pointActions(point: RestorePoint): Actions {
       caution: ({ way }) => way === AS_COPY && `The guest has the same host name and IP addresses as ${point.vm}.`,
     }),
     act("Verify", "verify", {
-      inputs: [{ id: "--sums", label: "Only the checksums, without a test boot", type: "check" }],
+      inputs: [
+        { id: "--sums", label: "Only the checksums, without a test boot", type: "check" },
+        point.encrypted && PASSPHRASE,
+      ],
     }),
     point.pinned
       ? act("Unpin", "unpin")
@@ -77,6 +97,34 @@ export function pointActions(point: RestorePoint): Actions {
   ];
 }
 
+export const restoreFromElsewhere = (): Action =>
+  command("Restore from a vault or directory", "vm backup restore", [], async () => {
+    const vaults = namesOf((await ask<Peer[]>({ do: "peers" })).filter(peer => peer.vault));
+    const from = (source: Input): Way => ({
+      inputs: [
+        { ...source, isNeeded: true },
+        { id: "vm", label: "VM", help: "Its name in the backup", isNeeded: true },
+        { id: "point", label: "Restore point", example: "the newest" },
+        { id: "--as", label: "New name", help: "Without one, the VM gets its old identity back." },
+        volumeInput("Where the disks were"),
+        PASSPHRASE,
+      ],
+    });
+    return {
+      verb: "Restore",
+      ways: {
+        ...(vaults.length > 0 && {
+          "From a vault": from({ id: "--vault", label: "Vault", choices: vaults, value: vaults[0] }),
+        }),
+        "From a directory": from({
+          id: "--from",
+          label: "Directory",
+          help: "A backup store that is mounted on this node",
+        }),
+      },
+    };
+  });
+
 export const enableClusterBackup = (): Action =>
   command(
     "Enable cluster backups",
@@ -85,7 +133,9 @@ export const enableClusterBackup = (): Action =>
     {
       about:
         "The cluster's records and keys are backed up now and every day. Keep the passphrase outside of the cluster: a restore needs it.",
-      inputs: [{ id: "passphrase=", label: "Passphrase", type: "password", isSecret: true, isNeeded: true }],
+      inputs: [
+        { id: "passphrase=", label: "Passphrase", type: "password", isSecret: true, isNeeded: true, isRepeated: true },
+      ],
     },
     withoutStore(),
   );

@@ -77,7 +77,7 @@ export const REMEDIES: Record<string, Maker | undefined> = {
     say(`${volume} must be online for this.`, command("Bring online", "volume online", [volume])),
   "volume.image-no-place": ({ vm }) => say(`No volume can hold the saved memory of ${vm}.`, addVolume()),
   "node.has-device": ({ device }) =>
-    say(`The fence device ${device} still has this node.`, command("Remove the device", "fence remove", [device])),
+    say(`The fence device ${device} still has this node.`, show("Show fence devices", "nodes")),
   "power-test.disarmed": () => say("Fencing is suspended.", command("Resume fencing", "arm")),
   "power-test.untested": ({ device, node }) =>
     say(`${device} must pass a test for ${node} first.`, command("Test", "fence test", [device, node])),

@@ -61,6 +61,9 @@ export interface RestorePoint {
   partial: boolean;
   pinned: boolean;
   received: boolean;
+  encrypted: boolean;
+  in_cluster: boolean;
+  skipped: string;
   note: string;
   damage: string;
   disks: { target: string }[];

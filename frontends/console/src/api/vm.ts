@@ -178,6 +178,7 @@ export interface CloudInit {
   gateway?: string;
   dns?: string[];
   user_data?: string;
+  network_config?: string;
 }
 
 export interface VmSpec {

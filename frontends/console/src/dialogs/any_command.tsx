@@ -44,7 +44,8 @@ function secretOf({ words }: Command): Input {
       type: "lines",
       help: "url=…, token=… or user=NAME:PASSWORD, one per line; stored encrypted",
     };
-  if (/^(cluster|vm backup)/.test(words)) return { ...secret, id: "passphrase=", label: "Passphrase" };
+  if (/^(cluster|vm backup)/.test(words))
+    return { ...secret, id: "passphrase=", label: "Passphrase", isRepeated: /(enable|encrypt)$/.test(words) };
   return { ...secret, id: "password=", label: "Password", help: "If required; stored encrypted" };
 }
 

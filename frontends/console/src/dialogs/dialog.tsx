@@ -161,7 +161,10 @@ function ChangeDialog({ id, design, isOnTop }: { id: number; design: Design<unkn
   const task = typeof wanted === "string" ? undefined : wanted;
   const planned = foreseen?.planned;
   const isPossible =
-    foreseen && !busySinceMs && !isOver && !(planned && (isRefused(planned) || planned.result?.moves?.length === 0));
+    foreseen &&
+    !busySinceMs &&
+    !isOver &&
+    !(planned && (isRefused(planned) || (planned.result?.moves?.length === 0 && !task?.danger)));
   const isReady = task && isPossible && (!task.name || typed.trim() === task.name);
 
   function close(isBusy = busySinceMs > 0): void {
@@ -197,6 +200,14 @@ function ChangeDialog({ id, design, isOnTop }: { id: number; design: Design<unkn
 
   function prospect() {
     if (busySinceMs) return <UnderWay sinceMs={busySinceMs} />;
+    const { reload } = design;
+    if (reload && (ran ?? planned)?.result?.error?.code === "stale")
+      return (
+        <Notice tone="bad" actions={<Buttons of={[{ text: "Reload", run: () => reload(values).then(onChange) }]} />}>
+          This has changed since you opened the dialog. A reload keeps your input, except in the fields that have
+          changed.
+        </Notice>
+      );
     if (ran) return isOver ? design.result?.(ran) : <Failure ran={ran} />;
     if (typeof wanted === "string") return <Hint>{wanted}</Hint>;
     return foreseen ? <Forecast {...foreseen} danger={wanted.danger} /> : <Hint>Asking the cluster…</Hint>;

@@ -3,10 +3,11 @@
 import type { Incident, Operation } from "../api/activity";
 import type { Fence, Setting } from "../api/cluster";
 import type { Options } from "../api/commands";
-import type { WholeVm } from "../api/vm";
+import type { BriefVm, WholeVm } from "../api/vm";
 import { ask } from "../lib/daemon";
 import { fenceWarning, model, named, namesOf, status } from "../lib/model";
-import { type Maybe, count, joined } from "../lib/words";
+import { keepsFewer } from "../lib/schedule";
+import { type Maybe, count, joined, some, split } from "../lib/words";
 
 type Sentences = string | Maybe<string>[];
 type Effect = (args: string[], options: Options) => Sentences | Promise<Sentences>;
@@ -25,6 +26,27 @@ const tested = (options: Options) =>
 const unmounted = (name: string) =>
   `${name} would be unmounted on all nodes, so no VM with a disk on it could start. ` +
   "That is refused while such a VM runs.";
+
+export function retentionWarning(vms: BriefVm[], keep: string): string | false {
+  const losers = namesOf(vms.filter(vm => vm.backup_ms && keepsFewer(vm.backup_keep ?? "", keep)));
+  return (
+    losers.length > 0 &&
+    `The retention of ${some(losers)} would be lowered, which can permanently delete restore points.`
+  );
+}
+
+function setVms([list, ...pairs]: string[]): Sentences {
+  const chosen = new Set(split(list));
+  const keep = pairs.find(pair => pair.startsWith("backup_keep="))?.split("=")[1];
+  return [
+    `${some([...chosen])} would get ${pairs.join(", ")}.`,
+    keep !== undefined &&
+      retentionWarning(
+        model.vms.filter(vm => chosen.has(vm.name)),
+        keep,
+      ),
+  ];
+}
 
 function placed(name: string): string {
   const node = named(model.vms, name)?.owner_name;
@@ -134,7 +156,7 @@ export const EFFECTS: Record<string, Effect | undefined> = {
     `${name} would be removed from the cluster.`,
     options["with-disks"] ? "The disks in its directories are permanently deleted." : "Its disks are kept.",
   ],
-  "vm set": gets,
+  "vm set": setVms,
   "vm apply": ([name], options) => [
     options.restart && `${name} would be shut down and started again if a change needs that.`,
     options["delete-disks"] && "The data of the removed disks would be permanently deleted.",
@@ -165,6 +187,9 @@ export const EFFECTS: Record<string, Effect | undefined> = {
   ],
   token: () =>
     "You would get a command that lets one server join. Keep it secret: a node can read all secrets of the cluster.",
+  "node drain": ([name], { shutdown }) => [
+    shutdown && `Each VM on ${name} that cannot be placed elsewhere, or has drain=leave, would be shut down.`,
+  ],
   "node resume": ([name], { failback }) => [
     `${name} would accept VMs again.`,
     failback && "Its VMs move back.",
@@ -173,6 +198,7 @@ export const EFFECTS: Record<string, Effect | undefined> = {
   "node set": gets,
   "node remove": ([name]) => `${name} would no longer belong to the cluster.`,
   "volume add": (_, options) => [options["format-anyway"] && "All data on this LUN would be destroyed."],
+  "image remove": ([file]) => `${file} would be permanently deleted. It may be the only copy of its data.`,
   "volume set": gets,
   "volume grow": ([name]) => `${name} would grow to the size of its LUN while its VMs run. It cannot shrink again.`,
   "volume move": ([name, node]) => `${node} would become the owner of ${name}. Its VMs are not affected.`,

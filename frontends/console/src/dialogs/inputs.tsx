@@ -36,6 +36,8 @@ export interface Input {
   cleared?: string;
   isNeeded?: boolean;
   isSecret?: boolean;
+  /** A new passphrase is typed twice, because a typing error would only show when it is needed. */
+  isRepeated?: boolean;
   /** The title of the folded section that has this input. */
   group?: string;
   toWord?(text: string): string;
@@ -90,6 +92,7 @@ export function InputField({ input, value, onChange }: Bound<string> & { input: 
 }
 
 const valueOf = (input: Input, values: Values) => values[input.id] ?? input.value ?? "";
+const repetitionOf = (input: Input): Input => ({ ...input, id: `again ${input.id}`, label: `${input.label} again` });
 const isOption = (input: Input) => input.id.startsWith("--");
 const isKey = (input: Input) => input.id.endsWith("=");
 
@@ -101,7 +104,9 @@ export function Inputs({ inputs, ...bound }: Bound<Values> & { inputs: Input[] }
   return [...grouped(inputs, input => [input.group ?? ""])]
     .sort(([a], [b]) => Number(!b) - Number(!a))
     .map(([title, group]) => {
-      const fields = <Fields>{group.map(field)}</Fields>;
+      const fields = (
+        <Fields>{group.flatMap(input => (input.isRepeated ? [input, repetitionOf(input)] : input)).map(field)}</Fields>
+      );
       return title ? (
         <Folded key={title} title={title}>
           {fields}
@@ -132,6 +137,8 @@ export function inputsTask(words: string, given: string[], way: Way, values: Val
     args.includes(input) && !isKey(input) && collect(args.slice(args.indexOf(input))).length > 0;
   const missing = inputs.filter(input => (input.isNeeded || isGap(input)) && !valueOf(input, values).trim());
   if (missing.length) return `Still needed: ${missing.map(input => input.label).join(", ")}.`;
+  if (inputs.some(input => input.isRepeated && valueOf(input, values) !== valueOf(repetitionOf(input), values)))
+    return "Enter the same passphrase twice.";
   if (way.needsChange && inputs.every(input => valueOf(input, values) === (input.value ?? "")))
     return "No changes yet.";
   const options = [...(way.fixed ?? []), ...collect(inputs.filter(isOption))];

@@ -13,6 +13,7 @@ const DANGEROUS_OPTIONS = [
   "abandon",
   "same-network",
   "restart",
+  "shutdown",
 ];
 
 const isLun = (name: string) => !["dir", "nfs"].includes(named(model.volumes, name)?.driver ?? "");
@@ -24,7 +25,7 @@ const NAMES: Record<string, ((args: string[], options: Options) => string | bool
   "vm snapshot revert": ([name]) => name,
   "vm backup restore": ([name], options) => options["in-place"] && (name ?? options.from),
   "vm backup remove": ([name, point]) => !point && name,
-  "image remove": ([file]) => !/\.iso$/i.test(file) && file.split(/[:/]/).at(-1),
+  "image remove": ([file]) => !/\.iso$/i.test(file) && file.replace(/^[^:]*:/, ""),
   "volume add": ([name], options) => options["format-anyway"] && name,
   "volume remove": ([name]) => isLun(name) && name,
   "replica failover": ([name]) => name,

@@ -27,6 +27,8 @@ export interface Design<V> extends Manner<V> {
   form?(bound: Bound<V>): ReactNode;
   /** Returns the task, or a sentence about what is missing. */
   task(values: V): Task | string;
+  /** Returns the values on top of what another user has changed since the dialog was opened. */
+  reload?(values: V): Promise<V>;
 }
 
 /** A report only shows something. */

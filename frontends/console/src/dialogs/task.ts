@@ -67,5 +67,9 @@ export const whyNoApply = (): string | false =>
 export function applyTask(name: string, spec: Partial<VmSpec>, options: Maybe<string>[]): Task {
   const input = JSON.stringify({ spec });
   const task = commandTask("vm apply", options, [name, "-"], input);
-  return { ...task, line: `${task.line} <<<${quoted(input)}` };
+  // These texts may contain passwords, which must not end up in a shell's history.
+  const shown = JSON.stringify({ spec }, (key, value) =>
+    value && ["user_data", "network_config"].includes(key) ? "HIDDEN-BY-CLUSTERD" : value,
+  );
+  return { ...task, line: `${task.line} <<<${quoted(shown)}` };
 }

@@ -167,6 +167,8 @@ export function Nics({
   );
 }
 
+const OWN_TEXT = "It is hidden once it is saved. To change cloud-init later, enter it again or empty it.";
+
 export function CloudInitFields({ value, onChange }: Bound<CloudInit | null | undefined>) {
   const bind = binder<CloudInit>({ value: value ?? {}, onChange });
   const list = (key: "ssh_keys" | "dns", between: string) => ({
@@ -181,6 +183,8 @@ export function CloudInitFields({ value, onChange }: Bound<CloudInit | null | un
       <Text label="IP address" example="by DHCP" help="With its prefix, such as 192.0.2.10/24" {...bind("ip")} />
       <Text label="Gateway" {...bind("gateway")} />
       <Text label="DNS servers" help="Separated by commas" {...list("dns", ",")} />
+      <Lines label="Own user-data" help={OWN_TEXT} {...bind("user_data")} />
+      <Lines label="Own network-config" help={OWN_TEXT} {...bind("network_config")} />
     </Fields>
   );
 }

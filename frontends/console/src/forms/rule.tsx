@@ -2,7 +2,7 @@
 // The dialog that adds or changes a rule of placement.
 import type { Rule } from "../api/cluster";
 import { openDialog } from "../dialogs/stack";
-import { commandTask } from "../dialogs/task";
+import { type Task, commandTask } from "../dialogs/task";
 import { ask } from "../lib/daemon";
 import { model, namesOf } from "../lib/model";
 import type { Action } from "../ui/actions";
@@ -15,8 +15,26 @@ export const RULE_KINDS = {
   near: { title: "Prefer together", about: "They share a node if capacity allows." },
 };
 
-async function open(members: string[], old?: Rule): Promise<void> {
-  const taken = old ? [] : await ask<Rule[]>(["rule", "list"]);
+const listRules = () => ask<Rule[]>(["rule", "list"]);
+const membersOf = (rules: Rule[], kind: string, label: string) =>
+  rules.find(one => one.kind === kind && one.label === label)?.vms ?? [];
+
+/** The command replaces all members, so it must not run after another user has changed them. */
+function setTask(known: Rule[], kind: string, label: string, vms: string[]): Task {
+  const task = commandTask("rule set", [], [kind, label, ...vms]);
+  return {
+    ...task,
+    async go() {
+      if (membersOf(await listRules(), kind, label).join() !== membersOf(known, kind, label).join())
+        throw new Error("The VMs of this rule have changed meanwhile. Close this dialog, and open it again.");
+      return task.go();
+    },
+  };
+}
+
+async function open(chosen: string[], old?: Rule): Promise<void> {
+  const known = await listRules();
+  const members = old ? membersOf(known, old.kind, old.label) : chosen;
   const cards = Object.entries(RULE_KINDS).map(([value, kind]) => ({ value, ...kind }));
   openDialog({
     title: old ? `${RULE_KINDS[old.kind].title}: ${old.label}` : "Add rule",
@@ -44,9 +62,8 @@ async function open(members: string[], old?: Rule): Promise<void> {
     },
     task({ kind, label, vms }) {
       if (!label.trim()) return "Give the rule a name.";
-      if (taken.some(one => one.kind === kind && one.label === label.trim()))
-        return "This rule exists already: choose another name.";
-      return vms.length ? commandTask("rule set", [], [kind, label.trim(), ...vms]) : "Choose its VMs.";
+      if (!old && membersOf(known, kind, label.trim()).length) return "This rule exists already: choose another name.";
+      return vms.length ? setTask(known, kind, label.trim(), vms) : "Choose its VMs.";
     },
   });
 }
@@ -55,5 +72,5 @@ export const addRule = (vms: string[] = []): Action => ({ text: "Add rule", word
 export const changeRule = (rule: Rule): Action => ({
   text: "Change",
   words: "rule set",
-  run: () => open(rule.vms, rule),
+  run: () => open([], rule),
 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields for a schedule and for retention, and the dialogs that give them to VMs.
 import type { BriefVm, WholeVm } from "../api/vm";
+import { retentionWarning } from "../dialogs/effects";
 import { type Input, command } from "../dialogs/inputs";
 import { openDialog } from "../dialogs/stack";
 import { commandTask } from "../dialogs/task";
@@ -8,21 +9,22 @@ import { ask } from "../lib/daemon";
 import { model, namesOf, stores } from "../lib/model";
 import {
   DAYS,
+  DEFAULT_KEEP,
   PERIODS,
   type Schedule,
+  keepText,
   keepWord,
   parseKeep,
   parseSchedule,
   scheduleText,
   scheduleWord,
 } from "../lib/schedule";
-import { capital, count, distinct, some } from "../lib/words";
+import { capital, count, distinct, joined, present, some } from "../lib/words";
 import type { Action } from "../ui/actions";
-import { Amount, type Bound, Choice, type Choices, Fields, Text, binder } from "../ui/fields";
+import { Amount, type Bound, Check, Choice, type Choices, Fields, Text, binder } from "../ui/fields";
 import { ToggleGroup, ToggleGroupItem } from "../ui/patternfly";
 import { times, volumeChoices } from "./choices";
 
-const USUAL_KEEP = "3,7d,4w";
 const KINDS: Choices = [
   ["never", "On demand only"],
   ["days", "At a time of day"],
@@ -98,7 +100,7 @@ function inputsOf({ backup, essence }: WholeVm): Input[] {
     {
       id: "backup_keep=",
       label: "Retention",
-      value: backup?.keep || USUAL_KEEP,
+      value: backup?.keep || DEFAULT_KEEP,
       isNeeded: true,
       field: bound => <KeepFields {...bound} />,
     },
@@ -131,16 +133,15 @@ export const vmSchedule = (name: string): Action =>
 function openPolicy(given?: BriefVm[]): void {
   const tags = distinct(model.vms.flatMap(vm => vm.tags));
   const first = given?.[0];
-  const vmsOf = (tag: string) =>
-    namesOf(given ?? model.vms.filter(vm => !vm.is_template && (tag === "*" || vm.tags.includes(tag))));
   openDialog({
     title: given ? `Schedule backups: ${count(given.length, "VM")}` : "Schedule backups",
     verb: "Save",
     values: {
       tag: "",
       schedule: first?.backup_schedule || "02:00",
-      keep: first?.backup_keep || USUAL_KEEP,
-      store: first?.backup_store || stores()[0].name,
+      setsKeep: false,
+      keep: first?.backup_keep || DEFAULT_KEEP,
+      store: "",
     },
     form(bound) {
       const bind = binder(bound);
@@ -154,24 +155,33 @@ function openPolicy(given?: BriefVm[]): void {
               choices={[["*", "All VMs"], ...tags.map((tag): [string, string] => [tag, `With the tag ${tag}`])]}
             />
           )}
-          <Choice label="Backup store" choices={volumeChoices(stores())} {...bind("store")} />
+          <Choice label="Backup store" choices={[["", "Unchanged"], ...volumeChoices(stores())]} {...bind("store")} />
           <ScheduleFields {...bind("schedule")} />
-          <KeepFields {...bind("keep")} />
+          <Check label="Change the retention" help="Otherwise each VM keeps its own." {...bind("setsKeep")} />
+          {bound.value.setsKeep && <KeepFields {...bind("keep")} />}
         </Fields>
       );
     },
-    task({ tag, schedule, keep, store }) {
-      const names = vmsOf(tag);
-      if (!names.length) return "Choose the VMs.";
-      if (!keep) return "Keep at least one restore point.";
-      return {
-        ...commandTask(
-          "vm set",
-          [],
-          [names.join(), `backup=${schedule || "no"}`, `backup_keep=${keep}`, `backup_to=${store}`],
-        ),
-        effect: async () => `${some(names)} would be backed up to ${store}: ${scheduleText(schedule).toLowerCase()}.`,
-      };
+    task({ tag, schedule, setsKeep, keep, store }) {
+      const vms = given ?? model.vms.filter(vm => tag === "*" || vm.tags.includes(tag));
+      if (!vms.length) return "Choose the VMs.";
+      if (setsKeep && !keep) return "Keep at least one restore point.";
+      // The names of thousands of VMs would not fit into a request.
+      const selection = given ? namesOf(given).join() : tag === "*" ? tag : `tag=${tag}`;
+      const pairs = present([
+        `backup=${schedule || "no"}`,
+        setsKeep && `backup_keep=${keep}`,
+        store && `backup_to=${store}`,
+      ]);
+      const effect = joined(
+        [
+          `${some(namesOf(vms))} would be backed up${store && ` to ${store}`}: ${scheduleText(schedule).toLowerCase()}.`,
+          setsKeep && `Each VM would keep these restore points: ${keepText(keep)}.`,
+          setsKeep && retentionWarning(vms, keep),
+        ],
+        " ",
+      );
+      return { ...commandTask("vm set", [], [selection, ...pairs]), effect: async () => effect };
     },
   });
 }

@@ -16,6 +16,9 @@ const NEW_DISK_MIB = 32 * 1024;
 const LETTERS = [..."abcdefghijklmnopqrstuvwxyz"];
 
 interface Values {
+  /** The edit is based on these two. */
+  typed: TypedVm;
+  vm: WholeVm;
   spec: VmSpec;
   restart: boolean;
   deleteDisks: boolean;
@@ -36,10 +39,11 @@ const randomMac = () =>
 const removedDisks = (before: VmSpec, now: VmSpec) =>
   before.disks.map(disk => disk.target).filter(target => !now.disks.some(disk => disk.target === target));
 
-function form(vm: WholeVm, before: VmSpec, bound: Bound<Values>) {
+function form(bound: Bound<Values>) {
   const outer = binder(bound);
   const bind = binder(outer("spec"));
-  const { spec } = bound.value;
+  const { spec, typed, vm } = bound.value;
+  const before = typed.spec;
   const removed = removedDisks(before, spec);
   const newDisk = () => ({
     target: freeTarget(vm, spec),
@@ -110,11 +114,15 @@ function form(vm: WholeVm, before: VmSpec, bound: Bound<Values>) {
   );
 }
 
-/** Only what has changed is sent, and the ETag makes the cluster refuse it if somebody else has changed the VM meanwhile. */
-function task({ name, etag, spec: before }: TypedVm, { spec, restart, deleteDisks }: Values): Task | string {
+function changesOf(before: VmSpec, now: VmSpec): Partial<VmSpec> {
   const differs = ([key, value]: [string, unknown]) =>
     JSON.stringify(value) !== JSON.stringify(before[key as keyof VmSpec]);
-  const changes: Partial<VmSpec> = Object.fromEntries(Object.entries(spec).filter(differs));
+  return Object.fromEntries(Object.entries(now).filter(differs));
+}
+
+/** Only what has changed is sent, and the ETag makes the cluster refuse it if somebody else has changed the VM meanwhile. */
+function task({ typed: { name, etag, spec: before }, spec, restart, deleteDisks }: Values): Task | string {
+  const changes = changesOf(before, spec);
   if (!Object.keys(changes).length) return "No changes yet.";
   if (changes.cloud_init) changes.cloud_init = tidyCloudInit(changes.cloud_init);
   const options = [
@@ -125,14 +133,24 @@ function task({ name, etag, spec: before }: TypedVm, { spec, restart, deleteDisk
   return lackOf(changes, before.disks) || applyTask(name, changes, options);
 }
 
-export async function openHardware(name: string): Promise<void> {
+async function load(name: string): Promise<Values> {
   const [typed, vm] = await Promise.all([ask<TypedVm>(["vm", "spec", "--", name]), ask<WholeVm>({ do: "vm", name })]);
+  return { typed, vm, spec: typed.spec, restart: false, deleteDisks: false };
+}
+
+async function reload({ typed, spec, restart }: Values): Promise<Values> {
+  const fresh = await load(typed.name);
+  return { ...fresh, restart, spec: { ...spec, ...changesOf(typed.spec, fresh.spec) } };
+}
+
+export async function openHardware(name: string): Promise<void> {
   openDialog<Values>({
     title: `Hardware of ${name}`,
     verb: "Save",
     isWide: true,
-    values: { spec: typed.spec, restart: false, deleteDisks: false },
-    form: bound => form(vm, typed.spec, bound),
-    task: values => task(typed, values),
+    values: await load(name),
+    form,
+    task,
+    reload,
   });
 }

@@ -17,6 +17,8 @@ export const PRIORITIES: Choices = [
 
 interface Setting extends Input {
   read(vm: WholeVm): string;
+  /** One value for several VMs would take each of them out of its other rules. */
+  isRule?: boolean;
 }
 
 const yesNo = (id: string, label: string, read: (vm: WholeVm) => boolean, help?: string): Setting => ({
@@ -43,6 +45,7 @@ const commas = (text: string) => split(text).join();
 const rule = (kind: "apart" | "spread" | "together" | "near", label: string): Setting => ({
   id: `${kind}=`,
   label,
+  isRule: true,
   example: "names of rules",
   toWord: commas,
   read: vm => vm[kind],
@@ -166,8 +169,19 @@ const groups = (): Record<string, Setting[]> => ({
 
 function inputOf(setting: Setting, vm?: WholeVm): Input {
   if (vm) return { ...setting, value: setting.read(vm) };
-  const { choices, type } = setting;
-  return { ...setting, example: "unchanged", choices: choices && !type ? [["", "Unchanged"], ...choices] : choices };
+  const { id, choices, type } = setting;
+  if (id === "tags=")
+    return {
+      ...setting,
+      label: "Add tags",
+      help: "Separated by commas; -tag removes one",
+      toWord: text =>
+        split(text)
+          .map(tag => (/^[+-]/.test(tag) ? tag : `+${tag}`))
+          .join(),
+    };
+  if (type === "picks") return { ...setting, help: "A choice replaces the whole list of each VM." };
+  return { ...setting, example: "unchanged", choices: choices && [["", "Unchanged"], ...choices] };
 }
 
 export const vmSettings = (names: string[]): Action =>
@@ -178,7 +192,7 @@ export const vmSettings = (names: string[]): Action =>
       verb: "Save",
       needsChange: true,
       inputs: Object.entries(groups()).flatMap(([group, settings]) =>
-        settings.map(one => ({ ...inputOf(one, vm), group })),
+        settings.filter(one => vm || !one.isRule).map(one => ({ ...inputOf(one, vm), group })),
       ),
     };
   });

@@ -85,8 +85,9 @@ export type Question = Request | string[];
 
 /** Returns the data of a request, or the result of a command. A refusal of either is thrown. */
 export async function ask<T>(question: Question): Promise<T> {
-  if (!Array.isArray(question)) return relay.ask<T>(question);
-  const { result, said } = await relay.ask<Ran>({ do: "run", args: question });
+  if (!Array.isArray(question))
+    return question.do === "run" ? (run(question.args as string[]) as Promise<T>) : relay.ask<T>(question);
+  const { result, said } = await run(question);
   if (!result || result.error) throw new Error(result?.error?.text ?? (said || "The command gave no answer."));
   return result as T;
 }

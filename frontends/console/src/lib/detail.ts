@@ -15,11 +15,12 @@ export interface Answer<T> {
 
 /** A large cluster changes all the time, and its plans are costly, so the rest after an answer grows with the number of VMs. */
 const REST_MS_PER_VM = { record: 0, list: 10, plan: 150 };
+const URGENT_REST_MS_PER_VM = 1;
 
 interface Renewal {
   /** The question is repeated, after a rest, when this changes. The default changes with each change of the cluster. */
   stamp?: string | number;
-  /** A change of this shortens the rest to that of a record. */
+  /** A change of this shortens the rest. */
   urgent?: string | number;
   /** The answer for a plan is also kept while no view shows it. */
   pace?: keyof typeof REST_MS_PER_VM;
@@ -51,7 +52,8 @@ class Detail extends Store<Answer<unknown>> {
     clearTimeout(this.#timer);
     if (!this.users || this.#busy || model.lost || (isHidden() && "data" in this.value)) return;
     if (asked && asked.stamp === stamp && asked.urgent === urgent) return;
-    const longerMs = asked?.urgent === urgent ? REST_MS_PER_VM[pace] * model.vms.length : 0;
+    const longerMs =
+      Math.min(REST_MS_PER_VM[pace], asked?.urgent === urgent ? Infinity : URGENT_REST_MS_PER_VM) * model.vms.length;
     const waitMs = asked ? this.#restedMs + longerMs - performance.now() : 0;
     if (waitMs > 0) this.#timer = setTimeout(() => this.renew(), waitMs);
     else void this.#ask();

@@ -3,6 +3,7 @@
 import { useEffect, useState } from "react";
 import type { Incident, Operation } from "../api/activity";
 import type { WholeNode } from "../api/cluster";
+import type { Ran } from "../api/commands";
 import type { RestorePoint, VolumeFile } from "../api/storage";
 import type { TypedVm, WholeVm } from "../api/vm";
 import { type Answer, ONCE, every, useDetail } from "./detail";
@@ -60,12 +61,15 @@ export const useSpec = (vm: WholeVm): Answer<TypedVm> =>
 /** The restore points of one VM or of all, newest first. This reads the stores, so it is repeated only after a backup. */
 export function useRestorePoints(name?: string): Answer<RestorePoint[]> {
   const stamp = sum(model.vms, vm => (!name || vm.name === name ? vm.backup_ms % 1e9 : 0));
-  const question = ["vm", "backup", "list", ...(name ? ["--", name] : [])];
-  const answer = useDetail<RestorePoint[]>(stores().length ? question : null, {
+  const args = ["vm", "backup", "list", ...(name ? ["--", name] : [])];
+  const { data: ran, error } = useDetail<Ran>(stores().length ? { do: "run", args } : null, {
     stamp,
     pace: name ? "record" : "list",
   });
-  return stores().length
-    ? { ...answer, data: answer.data && [...answer.data].sort((a, b) => b.at_ms - a.at_ms) }
-    : { data: [] };
+  if (!stores().length) return { data: [] };
+  // If one store cannot be read, the command lists the others and fails. The newest restore point may then be missing.
+  return {
+    data: Array.isArray(ran?.result) ? [...ran.result].sort((a, b) => b.at_ms - a.at_ms) : undefined,
+    error: error ?? (ran?.exit ? (ran.result?.error?.text ?? `This list is incomplete. ${ran.said}`) : undefined),
+  };
 }

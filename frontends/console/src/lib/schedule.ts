@@ -55,6 +55,14 @@ export function scheduleText(text = ""): string {
 export const parseKeep = (text: string): Record<string, number | null> =>
   Object.fromEntries(split(text).map(rule => [rule.replace(/^[\d.-]+/, ""), parseFloat(rule)]));
 
+/** A VM without backup_keep has this retention (lib/base/retention.h). */
+export const DEFAULT_KEEP = "7d,4w";
+
+export const keepsFewer = (before: string, after: string): boolean =>
+  Object.entries(parseKeep(before || DEFAULT_KEEP)).some(
+    ([unit, n]) => (parseKeep(after || DEFAULT_KEEP)[unit] ?? 0) < (n ?? 0),
+  );
+
 export const keepWord = (counts: Record<string, number | null>): string =>
   joined(
     Object.keys(PERIODS).map(unit => (counts[unit] ? `${counts[unit]}${unit}` : "")),

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The backups of the whole cluster: by night, as restore points, and at other sites.
-import { backUp, enableClusterBackup, peerActions, pointActions } from "../actions/backup";
+import {
+  backUp,
+  enableClusterBackup,
+  ownerOf,
+  peerActions,
+  pointActions,
+  restoreFromElsewhere,
+} from "../actions/backup";
 import type { Peer, RestorePoint } from "../api/storage";
 import { command, primary } from "../dialogs/inputs";
 import { backupPolicy, vmSchedule } from "../forms/schedule";
@@ -9,7 +16,7 @@ import { useDetail } from "../lib/detail";
 import { useRestorePoints } from "../lib/lists";
 import { model, named, namesOf, status, stores } from "../lib/model";
 import { go, path } from "../lib/route";
-import { keepText, nightOf, scheduleText } from "../lib/schedule";
+import { DEFAULT_KEEP, keepText, nightOf, scheduleText } from "../lib/schedule";
 import { count, distinct, grouped, some, when } from "../lib/words";
 import { Buttons } from "../ui/actions";
 import { Badge, Facts, Heading, Hint, Loaded, Mark, Panel, Tabs, Tag, Time } from "../ui/parts";
@@ -32,8 +39,9 @@ function Night({ night, points = [] }: { night: number; points?: RestorePoint[] 
 }
 
 function Nights({ points }: { points: RestorePoint[] }) {
-  const byVm = grouped(points, point => [point.vm]);
+  const byVm = grouped(points, point => [ownerOf(point)]);
   const newest = (name: string) => byVm.get(name)?.[0];
+  const shown = (name: string) => newest(name)?.vm ?? name;
   // The coming night shows once it has a restore point.
   const last = new Date(Math.max(nightOf(new Date(model.look.time_ms).setHours(0)), nightOf(points[0]?.at_ms ?? 0)));
   const nights = Array.from({ length: NIGHTS }, (_, i) => new Date(last).setDate(last.getDate() - NIGHTS + 1 + i));
@@ -61,7 +69,11 @@ function Nights({ points }: { points: RestorePoint[] }) {
       shown={1}
       empty="There are no VMs yet."
       columns={[
-        { title: "VM", value: name => name, cell: name => <BackedUpVm name={name} /> },
+        {
+          title: "VM",
+          value: shown,
+          cell: name => <BackedUpVm name={shown(name)} isInCluster={newest(name)?.in_cluster ?? true} />,
+        },
         {
           title: "Nights",
           head: days,
@@ -79,6 +91,7 @@ function Nights({ points }: { points: RestorePoint[] }) {
           cell: name => (
             <>
               <Time ms={newest(name)?.at_ms} /> {isOverdue(name) && <Badge tone="warn" text="overdue" />}
+              {newest(name)?.skipped && <Tag>without {newest(name)?.skipped}</Tag>}
             </>
           ),
         },
@@ -104,7 +117,7 @@ function Schedules() {
         columns={[
           { title: "When", value: ([vm]) => scheduleText(vm.backup_schedule) },
           { title: "VMs", cell: vms => some(namesOf(vms), 5) },
-          { title: "Keep", cell: ([vm]) => vm.backup_schedule && (keepText(vm.backup_keep) || "the default") },
+          { title: "Keep", cell: ([vm]) => vm.backup_schedule && keepText(vm.backup_keep || DEFAULT_KEEP) },
           { title: "Store", cell: ([vm]) => vm.backup_schedule && (vm.backup_store || "the first one") },
         ]}
       />
@@ -192,7 +205,9 @@ export const BackupsView = ({ tab }: { tab: string }) => (
         <Buttons
           of={[
             primary(backupPolicy()),
-            tab !== "points" && { text: "Restore a VM", run: () => go(path("backups", "points")) },
+            tab === "points"
+              ? restoreFromElsewhere()
+              : { text: "Restore a VM", run: () => go(path("backups", "points")) },
           ]}
         />
       }

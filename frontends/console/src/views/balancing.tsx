@@ -43,6 +43,10 @@ const follow = ({ vm, to }: Pick<Move, "vm" | "to">) => ({
   run: () => runAtOnce(`Migrate ${vm}`, commandTask("vm migrate", ["--live"], [vm, to])),
 });
 
+/** The balancer's list may be old, so its button opens the dialog, which plans again. */
+const review = ({ vm, to }: Pick<Move, "vm" | "to">) =>
+  command(`Migrate to ${to}`, "vm migrate", [vm, to], { title: `Migrate ${vm}`, fixed: ["--live"], leaves: true });
+
 export function Recommendations() {
   const { moves, broken } = useAdvice();
   return (
@@ -92,7 +96,7 @@ function State({ balancer }: { balancer: Balancer }) {
           name="Next migrations"
           rows={moves}
           keyOf={move => move.vm}
-          actions={move => [follow(move)]}
+          actions={move => [review(move)]}
           shown={1}
           empty="The balancer has no migration planned."
           columns={[

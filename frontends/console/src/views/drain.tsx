@@ -7,6 +7,7 @@ import type { Ran } from "../api/commands";
 import { runAtOnce } from "../dialogs/dialog";
 import { command, primary } from "../dialogs/inputs";
 import { Moves, sentences } from "../dialogs/outcome";
+import { openDialog } from "../dialogs/stack";
 import { commandTask } from "../dialogs/task";
 import { times } from "../forms/choices";
 import { useDetail } from "../lib/detail";
@@ -66,24 +67,33 @@ function PlanStep({ node: { name, vms } }: Props) {
     mayPlan ? { do: "run", args: ["node", "drain", "--plan", ...shutdown, "--", name] } : null,
     { stamp },
   );
-  const survivals = useDetail<Survival[]>({ do: "survives", node: name, off }, { stamp }).data ?? [];
-  const risks = survivals.filter(row => row.kind === "node" && row.level !== "ok");
+  const survivals = useDetail<Survival[]>({ do: "survives", node: name, off }, { stamp });
+  const risks = (survivals.data ?? []).filter(row => row.kind === "node" && row.level !== "ok");
   const text = `Drain ${name}`;
   const task = commandTask("node drain", [...shutdown, deadline && `--deadline=${deadline}`, "--no-wait"], [name]);
+  // The plan above may be old, so a drain that can shut VMs down is planned again and confirmed.
+  const run = () =>
+    off && vms > 0
+      ? openDialog({ title: text, verb: "Drain", begins: true, values: {}, task: () => task })
+      : runAtOnce(text, task, "started");
   const unless = !plan.data?.result?.moves && "There is no plan yet.";
   return (
     <Panel title="What would happen">
       <Loaded answer={mayPlan ? plan : { error: "Your role is not allowed to view this plan." }}>
         {ran => <Forecast ran={ran} fate={off ? "is shut down" : "stays"} />}
       </Loaded>
-      {risks.length > 0 && (
-        <>
-          <h3>
-            Risks while {name} is {off ? "off" : "drained"}
-          </h3>
-          <SurvivalTable name="Risks" rows={risks} />
-        </>
-      )}
+      <Loaded answer={survivals}>
+        {() =>
+          risks.length > 0 && (
+            <>
+              <h3>
+                Risks while {name} is {off ? "off" : "drained"}
+              </h3>
+              <SurvivalTable name="Risks" rows={risks} />
+            </>
+          )
+        }
+      </Loaded>
       <Fields>
         <Choice
           label="Deadline"
@@ -100,7 +110,7 @@ function PlanStep({ node: { name, vms } }: Props) {
         />
       </Fields>
       <div>
-        <Buttons of={[primary({ text, words: "node drain", unless, run: () => runAtOnce(text, task, "started") })]} />
+        <Buttons of={[primary({ text, words: "node drain", unless, run })]} />
       </div>
     </Panel>
   );

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What the cluster survives: a row for each node, and the other failures below them.
+import { useState } from "react";
 import type { Survival } from "../api/cluster";
 import { addFence } from "../forms/fence";
 import { changeSetting } from "../forms/setting";
@@ -72,7 +73,10 @@ export const SurvivalTable = ({ name, rows }: { name: string; rows: Survival[] }
 export function SurvivalPanel() {
   // A failover has the daemon to itself.
   const isCalm = isCurrent() && !model.nodes.some(node => node.state === "lost");
-  const answer = useDetail<Survival[]>(isCalm ? { do: "survives" } : null, { pace: "plan", urgent: nodeStates() });
+  const [renewals, setRenewals] = useState(0);
+  const urgent = `${nodeStates()} ${model.vms.some(vm => vm.protection === "no")} ${renewals}`;
+  const renew = { text: "Refresh", run: () => setRenewals(renewals + 1) };
+  const answer = useDetail<Survival[]>(isCalm ? { do: "survives" } : null, { pace: "plan", urgent });
 
   function tables(unsorted: Survival[]) {
     const all = [...unsorted].sort((a, b) => Number(a.level === "ok") - Number(b.level === "ok"));
@@ -93,7 +97,17 @@ export function SurvivalPanel() {
   }
 
   return (
-    <Panel title="What the cluster survives" actions={answer.atMs && <Hint>as of {when(answer.atMs).slice(11)}</Hint>}>
+    <Panel
+      title="What the cluster survives"
+      actions={
+        answer.atMs && (
+          <>
+            <Hint>as of {when(answer.atMs).slice(11)}</Hint>
+            <Buttons isQuiet of={[renew]} />
+          </>
+        )
+      }
+    >
       {isCalm ? (
         <Loaded answer={answer}>{tables}</Loaded>
       ) : (

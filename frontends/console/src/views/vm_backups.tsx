@@ -8,7 +8,7 @@ import { vmSchedule } from "../forms/schedule";
 import { addStore } from "../forms/volume";
 import { useDetail } from "../lib/detail";
 import { useRestorePoints } from "../lib/lists";
-import { model, named, stores } from "../lib/model";
+import { stores } from "../lib/model";
 import { path } from "../lib/route";
 import { keepText, scheduleText } from "../lib/schedule";
 import { bytes, duration } from "../lib/words";
@@ -23,8 +23,8 @@ export const NoStore = () =>
     </Notice>
   );
 
-export const BackedUpVm = ({ name }: { name: string }) =>
-  named(model.vms, name) ? (
+export const BackedUpVm = ({ name, isInCluster }: { name: string; isInCluster: boolean }) =>
+  isInCluster ? (
     <a href={path("vms", name, "backups")}>{name}</a>
   ) : (
     <>
@@ -65,7 +65,11 @@ export const RestorePoints = ({ name }: { name?: string }) => (
         shown={1}
         empty="No backups yet."
         columns={[
-          !name && { title: "VM", value: point => point.vm, cell: point => <BackedUpVm name={point.vm} /> },
+          !name && {
+            title: "VM",
+            value: point => point.vm,
+            cell: point => <BackedUpVm name={point.vm} isInCluster={point.in_cluster} />,
+          },
           {
             title: "Created",
             value: point => point.at_ms,
@@ -73,6 +77,7 @@ export const RestorePoints = ({ name }: { name?: string }) => (
               <>
                 <Time ms={point.at_ms} />
                 {point.pinned && <Tag>pinned</Tag>}
+                {name && !point.in_cluster && <Badge tone="warn" text="of another VM that had this name" />}
                 <Hint>{point.note}</Hint>
               </>
             ),
@@ -83,6 +88,8 @@ export const RestorePoints = ({ name }: { name?: string }) => (
             cell: point => (
               <>
                 {point.kind} {point.partial && <Badge tone="warn" text="lacks a disk" />}
+                {point.skipped && <Tag>without {point.skipped}</Tag>}
+                {point.encrypted && <Tag>encrypted</Tag>}
               </>
             ),
           },
