@@ -24,9 +24,10 @@ const searchMs = field => field.evaluate(async (input, queries) => {
 /** Notes when the overview has been painted, by the clocks of the page and of Cockpit's shell around it. */
 function timeFirstView() {
   window.firstView = new Promise(resolve => {
-    const painted = () => resolve({ page: performance.now(), shell: window.top.performance.now() });
-    const look = () => document.querySelector(".figures") ? setTimeout(painted) : window.requestAnimationFrame(look);
-    if (window.location.pathname.includes("/clusterd/")) look();
+    const frame = () => document.querySelector("iframe[name$='/clusterd']")?.contentWindow;
+    const painted = () => resolve({ page: frame().performance.now(), shell: performance.now() });
+    const look = () => frame()?.document.querySelector(".figures") ? setTimeout(painted) : window.requestAnimationFrame(look);
+    if (window === window.top) look();
   });
 }
 
@@ -36,7 +37,8 @@ const figures = {};
 for (let i = 0; i < Number(process.argv[2]); i++) {
   // Each page has an empty cache, and comes to rest before the next one opens.
   const ui = await open(server, timeFirstView);
-  firstViews.push(await ui.body.evaluate(() => window.firstView));
+  await ui.sees("Nodes up");
+  firstViews.push(await ui.page.evaluate(() => window.firstView));
   await ui.go("");
   if (i > 0) continue;
   await ui.go("vms");
