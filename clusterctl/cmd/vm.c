@@ -388,6 +388,21 @@ static void line_of_pending(struct table *table, const json_t *vm)
 			   *what ? " (" : "", what, *what ? ")" : "", name, name);
 }
 
+/* A setting cannot contain a newline, so the web console separates lines by U+2028. */
+static void show_note_lines(struct table *table, const char *notes)
+{
+	static const char separator[] = "\u2028";
+	const char *label = "notes";
+
+	for (const char *end; (end = strstr(notes, separator)); label = "") {
+		_cleanup_(freep) char *line = mem_printf("%.*s", (int)(end - notes), notes);
+
+		show_line(table, label, line);
+		notes = end + strlen(separator);
+	}
+	show_line(table, label, notes);
+}
+
 static void lines_of_state(struct table *table, const json_t *vm)
 {
 	_cleanup_(freep) char *before = known_before(vm);
@@ -403,7 +418,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	show_line(table, "formerly", former);
 	show_line(table, "uuid", field_text(vm, "uuid"));
 	show_line(table, "tags", tags);
-	show_line(table, "notes", field_text(vm, "notes"));
+	show_note_lines(table, field_text(vm, "notes"));
 	if (before)
 		show_line(table, "state", before);
 	else if (*field_text(vm, "last_known"))

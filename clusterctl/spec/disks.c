@@ -127,8 +127,8 @@ static bool disk_choose_target(const struct spec_plan *plan, const char *given,
 {
 	const json_t *present = json_object_get(plan->before, "disks");
 	const json_t *entries = json_object_get(plan->given, "disks");
-	const char *last = field_text(json_array_get(present, json_array_size(present) - 1), "targe"
-											     "t");
+	const char *last = field_text(json_array_get(present, json_array_size(present) - 1),
+				      "target");
 
 	if (*given && !domain_edit_is_target(given))
 		return CTL_REFUSE(ret_error, "invalid",

@@ -111,7 +111,7 @@ static bool live_takes(struct live *live, const char *path)
 	if (strcmp(field, "cd") == 0)
 		return live_cd(live);
 	live->plan->leaves_behind |= text_list_has("cpu,boot", field);
-	return !text_list_has("cpu,tpm,boot,cloud_init", field);
+	return !text_list_has("cpu,tpm,host_devices,boot,cloud_init", field);
 }
 
 /* The running guest may hold the last copy of a file that was deleted. */
@@ -138,8 +138,8 @@ static void live_decide_failed(struct spec_plan *plan)
 	if (!field_is(plan->record, "phase", "failed"))
 		return;
 	plan->retries = field_is(plan->after, "power", "running") &&
-			(json_object_get(plan->given, "power") || cli_has(plan->import.call, "resta"
-											     "rt"));
+			(json_object_get(plan->given, "power") ||
+			 cli_has(plan->import.call, "restart"));
 	if (plan->changes_definition && *field_text(plan->record, "image"))
 		ctl_say("Warning: %s has saved memory, so it gets its new hardware only with "
 			"clusterctl vm start --cold, or after its next shutdown",
@@ -152,8 +152,8 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 	struct live live = { plan, json_is_object(running) ? running : plan->old_essence };
 	bool runs_on = record && !text_list_has("off,failed", field_text(record, "phase")) &&
 		       !field_is(plan->after, "power", "stopped");
-	bool waits = runs_on && (field_true(record, "pending_restart") || field_true(record, "behin"
-											     "d"));
+	bool waits = runs_on &&
+		     (field_true(record, "pending_restart") || field_true(record, "behind"));
 	json_t *change;
 	size_t i;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The machine of a spec: its size, firmware, TPM, CD and boot order. */
+/* The machine of a spec: its size, firmware, TPM, host devices, CD and boot order. */
 #include <string.h>
 
 #include "api/json_field.h"
@@ -11,6 +11,7 @@
 #include "clusterctl/vm/cd_image.h"
 #include "domain/device/boot_order.h"
 #include "domain/device/medium.h"
+#include "domain/device/passthrough.h"
 #include "domain/device/platform.h"
 #include "domain/template.h"
 
@@ -167,6 +168,20 @@ static bool machine_edit_boot(struct spec_plan *plan, struct ctl_error *ret_erro
 	       CTL_REFUSE(ret_error, "invalid", "%s", why);
 }
 
+static bool machine_edit_host_devices(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *wanted = spec_wanted(plan->given, plan->before, "host_devices");
+	_cleanup_(freep) char *names = arguments_join(wanted);
+	char why[DOMAIN_WHY_SIZE];
+
+	if (wanted && domain_passthrough_set(plan->hardware, names, why, sizeof(why)) < 0)
+		return CTL_REFUSE(ret_error, "invalid", "%s", why);
+	if (json_array_size(wanted))
+		ctl_say("Warning: with host devices, %s cannot migrate, and starts only on a node "
+			"that has them", plan->import.name);
+	return true;
+}
+
 bool spec_machine_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 {
 	const json_t *tpm = spec_wanted(plan->given, plan->before, "tpm");
@@ -185,5 +200,6 @@ bool spec_machine_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 			"BitLocker's are", plan->import.name);
 	if (tpm)
 		domain_platform_set_tpm(plan->hardware, json_is_true(tpm));
-	return machine_edit_cd(plan, ret_error) && machine_edit_boot(plan, ret_error);
+	return machine_edit_host_devices(plan, ret_error) && machine_edit_cd(plan, ret_error) &&
+	       machine_edit_boot(plan, ret_error);
 }

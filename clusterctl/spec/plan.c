@@ -125,8 +125,8 @@ static bool plan_begin_present(struct spec_plan *plan, struct ctl_error *ret_err
 
 static bool plan_begin_clone(struct spec_plan *plan, struct ctl_error *ret_error)
 {
-	static const char *const words[] = { "vm", "clone" }, *const passed[] = { "linked", "pla"
-											    "n" };
+	static const char *const words[] = { "vm", "clone" };
+	static const char *const passed[] = { "linked", "plan" };
 	static const char *const not_inherited[] = { "wanted", "tags", "notes", "is_template",
 						     "apart", "spread", "together", "near", "after",
 						     "snapshots" };

@@ -73,7 +73,7 @@ bool spec_cards_edit(struct spec_plan *plan, struct ctl_error *ret_error);
 /* Returns the definition of a new VM without disks and cards; NULL with an error. */
 char *spec_machine_make(struct spec_plan *plan, struct ctl_error *ret_error);
 bool spec_machine_edit_size(struct spec_plan *plan, struct ctl_error *ret_error);
-/* Edits the firmware, the TPM, the CD and the boot order, which may name the new devices. */
+/* Edits the TPM, the host devices, the CD and the boot order, which may name the new devices. */
 bool spec_machine_edit(struct spec_plan *plan, struct ctl_error *ret_error);
 /* Removes an unwanted seed, and gives import.seed the configuration of a new one. */
 bool spec_seed_edit(struct spec_plan *plan, struct ctl_error *ret_error);

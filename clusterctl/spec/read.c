@@ -19,6 +19,7 @@
 #include "domain/device/boot_order.h"
 #include "domain/device/disk_limits.h"
 #include "domain/device/nic.h"
+#include "domain/device/passthrough.h"
 #include "domain/device/platform.h"
 #include "domain/hardware.h"
 #include "wire/json.h"
@@ -140,8 +141,8 @@ static json_t *outline_card(const json_t *card)
 static json_t *outline(const struct spec_source *source, const json_t *essence)
 {
 	_cleanup_(freep) char *cd =
-		volume_file_word(source->volumes, field_text(spec_essence_drive(essence), "sourc"
-											  "e"));
+		volume_file_word(source->volumes,
+				 field_text(spec_essence_drive(essence), "source"));
 	json_t *spec = json_object(), *disks = json_array(), *cards = json_array();
 	const json_t *device;
 	size_t i;
@@ -246,7 +247,8 @@ static json_t *detail_seed(const struct spec_source *source, const char *path)
 json_t *spec_read(const struct spec_source *source, const struct hardware *hardware,
 		  const json_t *essence)
 {
-	_cleanup_(buf_free) struct buf boot = { 0 };
+	_cleanup_(buf_free) struct buf boot = { 0 }, devices = { 0 };
+	const char *seed = field_text(spec_essence_seed(essence), "source");
 	json_t *spec = outline(source, essence), *disk;
 	size_t i;
 
@@ -260,8 +262,9 @@ json_t *spec_read(const struct spec_source *source, const struct hardware *hardw
 				arguments_split(buf_str(&boot)), "firmware",
 				domain_platform_is_uefi(hardware) ? "uefi" : "bios", "tpm",
 				domain_platform_has_tpm(hardware), "cloud_init",
-				detail_seed(source, field_text(spec_essence_seed(essence), "sourc"
-											   "e"))));
+				detail_seed(source, seed)));
+	domain_passthrough_read(hardware, &devices);
+	json_object_set_new(spec, "host_devices", arguments_split(buf_str(&devices)));
 	json_object_update_new(spec,
 			       spec_settings_read(source->record, source->nodes, source->volumes));
 	return spec;

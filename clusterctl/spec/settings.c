@@ -54,8 +54,8 @@ static json_t *names_of_nodes(const json_t *ids, const json_t *nodes)
 
 	json_array_foreach(ids, i, id)
 		json_array_append(
-			names, json_object_get(field_with_id(nodes, json_integer_value(id)), "nam"
-											     "e"));
+			names,
+			json_object_get(field_with_id(nodes, json_integer_value(id)), "name"));
 	return names;
 }
 

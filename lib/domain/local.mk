@@ -44,6 +44,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/nic.h \
 	%D%/device/nic_tuning.c \
 	%D%/device/nic_tuning.h \
+	%D%/device/passthrough.c \
+	%D%/device/passthrough.h \
 	%D%/device/platform.c \
 	%D%/device/platform.h \
 	%D%/device/tpm.c \

@@ -167,6 +167,19 @@ await steps({
     assert.equal(spec("again").memory_mib, 64);
   },
 
+  async "a VM gets a host device and notes of two lines, and the list shows its disk space"() {
+    await ui.go("vms/again");
+    await ui.act("Settings", { Notes: "first\nsecond" }, { verb: "Save" });
+    assert.match(lab(["ctl", "vm", "show", "again"]), /notes +first\n +second\n/);
+    await ui.button("Edit hardware").click();
+    await ui.button("Host devices").click();
+    await ui.fill({ "Passthrough devices": "usb 046D:c52b\n" });
+    await ui.confirm("Save");
+    assert.deepEqual(spec("again").host_devices, ["usb 046d:c52b"]);
+    await ui.go("vms?columns=disk-space");
+    await ui.sees(/\d [KM]iB/, ui.row("again"));
+  },
+
   async "a drain that may shut VMs down is planned again"() {
     const node = ctl("vm", "show", "app").owner_name;
     await ui.go(`nodes/${node}/drain`);

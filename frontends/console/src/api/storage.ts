@@ -39,6 +39,11 @@ export interface VolumeFile {
   orphan?: boolean;
 }
 
+export interface VolumeContent {
+  complete: boolean;
+  files: VolumeFile[];
+}
+
 export interface Lun {
   wwid: string;
   size_mib: number;

@@ -191,6 +191,7 @@ export interface VmSpec {
   os: string;
   firmware: string;
   tpm: boolean;
+  host_devices: string[];
   disks: DiskSpec[];
   nics: NicSpec[];
   cd: string | null;

@@ -25,7 +25,7 @@ export interface Input {
   label: string;
   help?: string;
   example?: string;
-  /** Each line of "lines" is a word of its own, and "picks" are joined by commas. */
+  /** Each line of "lines" is a word of its own, except for a key, and "picks" are joined by commas. */
   type?: "check" | "number" | "password" | "lines" | "picks";
   choices?: Choices;
   offers?: string[];

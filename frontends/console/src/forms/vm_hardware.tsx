@@ -5,8 +5,8 @@ import { openDialog } from "../dialogs/stack";
 import { type Task, applyTask } from "../dialogs/task";
 import { ask } from "../lib/daemon";
 import { vmVolumes } from "../lib/model";
-import { present } from "../lib/words";
-import { Amount, type Bound, Check, Choice, Fields, Picks, Size, Text, binder } from "../ui/fields";
+import { present, split } from "../lib/words";
+import { Amount, type Bound, Check, Choice, Fields, Lines, Picks, Size, Text, binder } from "../ui/fields";
 import { Folded } from "../ui/parts";
 import { CloudInitFields, Disks, Nics, SizeFields, lackOf, tidyCloudInit } from "./devices";
 import { ImageField } from "./image";
@@ -106,6 +106,11 @@ function form(bound: Bound<Values>) {
           <Check label="TPM" {...bind("tpm")} />
         </Fields>
       </Folded>
+<Folded title="Host devices">
+<Lines label="Passthrough devices" example={"pci 0000:81:00.0\nusb 046d:c52b"}
+help="One per line. A PCI device must be bound to vfio-pci on each node that may run the VM."
+value={spec.host_devices.join("\n")} onChange={text => bind("host_devices").onChange(text.split("\n"))} />
+</Folded>
       <Folded title="Cloud-init">
         <CloudInitFields value={spec.cloud_init} onChange={next => bind("cloud_init").onChange(next ?? null)} />
       </Folded>
@@ -125,6 +130,7 @@ function task({ typed: { name, etag, spec: before }, spec, restart, deleteDisks 
   const changes = changesOf(before, spec);
   if (!Object.keys(changes).length) return "No changes yet.";
   if (changes.cloud_init) changes.cloud_init = tidyCloudInit(changes.cloud_init);
+  if (changes.host_devices) changes.host_devices = split(changes.host_devices.join().toLowerCase(), /,/);
   const options = [
     `--if-match=${etag}`,
     restart && "--restart",

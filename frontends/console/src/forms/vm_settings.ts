@@ -4,7 +4,7 @@ import type { WholeVm } from "../api/vm";
 import { type Input, YES_NO, command } from "../dialogs/inputs";
 import { ask } from "../lib/daemon";
 import { hosts, model, namesOf, nodeNames } from "../lib/model";
-import { split } from "../lib/words";
+import { notesText, notesWord, split } from "../lib/words";
 import type { Action } from "../ui/actions";
 import type { Choices } from "../ui/fields";
 import { SYSTEMS } from "./devices";
@@ -60,7 +60,7 @@ const groups = (): Record<string, Setting[]> => ({
       toWord: commas,
       read: vm => vm.tags.join(),
     },
-    { id: "notes=", label: "Notes", read: vm => vm.notes },
+    { id: "notes=", label: "Notes", type: "lines", toWord: notesWord, read: vm => notesText(vm.notes) },
     yesNo("ha=", "Failover", vm => !vm.no_ha, "It restarts on another node if its node fails."),
     {
       id: "priority=",

@@ -54,6 +54,10 @@ export const label = (name: string): string =>
 /** "alice(5001) via n1" becomes "alice". */
 export const person = (who: string): string => who.replace(/(\w)\(\d+\)( via [\w.-]*\w)?/, "$1");
 
+/** A setting cannot contain a newline or a tab, so notes are stored with Unicode's line separator. */
+export const notesWord = (text: string): string => text.replaceAll("\n", "\u2028").replaceAll("\t", " ");
+export const notesText = (word: string): string => word.replaceAll("\u2028", "\n");
+
 export function bytes(n: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(n, 1)) / 10));

@@ -53,6 +53,7 @@ export function VmHardware({ vm }: { vm: WholeVm }) {
             Type: essence.machine,
             Firmware: spec && joined([spec.firmware.toUpperCase(), spec.tpm && "with a TPM"]),
             "Boots from": kernel ?? spec?.boot.map(device => BOOT_DEVICES[device] ?? device).join(", then "),
+            "Host devices": spec?.host_devices.join(", "),
             "Other devices": essence.devices.length > 0 && (
               <Folded title={count(essence.devices.length, "device")}>{essence.devices.join("\n")}</Folded>
             ),

@@ -10,7 +10,7 @@ import { useSpec } from "../lib/lists";
 import { nodeNames } from "../lib/model";
 import { path } from "../lib/route";
 import { scheduleText } from "../lib/schedule";
-import { count, joined, mib, when } from "../lib/words";
+import { count, joined, mib, notesText, when } from "../lib/words";
 import { Facts, Folded, Loaded, Meter, Panel, Tag } from "../ui/parts";
 import { Graphs } from "./graphs";
 import { Restarts } from "./incidents";
@@ -68,7 +68,7 @@ export function VmSummary({ vm, whole }: { vm: BriefVm; whole: WholeVm }) {
               "Host name": guest?.host_name,
               Since: vm.state !== "paused" && when(whole.since_ms),
               Tags: vm.tags.length && vm.tags.map(tag => <Tag key={tag}>{tag}</Tag>),
-              Notes: whole.notes,
+              Notes: notesText(whole.notes),
             }}
           />
           {guest?.file_systems.map((one, i) => (

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The list of VMs, with a search, and actions on several at once.
 import { bulkActions, vmActions } from "../actions/vm";
+import type { VolumeContent } from "../api/storage";
 import type { BriefVm } from "../api/vm";
 import { importVm } from "../forms/vm_import";
 import { newVm } from "../forms/vm_new";
+import { every, useDetail } from "../lib/detail";
 import { model } from "../lib/model";
 import { scheduleText } from "../lib/schedule";
 import { searchVms } from "../lib/vm_search";
-import { duration, mib, some } from "../lib/words";
+import { bytes, duration, mib, some, sum } from "../lib/words";
 import { Buttons } from "../ui/actions";
 import { Badge, Heading, Link, Meter, Panel, Tag } from "../ui/parts";
 import { VmPlace, VmProgress, vmState } from "../ui/states";
@@ -34,6 +36,15 @@ const NAME: Column<BriefVm> = {
 };
 const MEMORY: Column<BriefVm> = { title: "Memory", value: vm => vm.memory_mib, cell: vm => mib(vm.memory_mib) };
 const VCPUS: Column<BriefVm> = { title: "vCPUs", value: vm => vm.vcpus };
+
+/** The daemon does not know the sizes of files, so they are read from the volumes while this column shows. */
+function SpaceUsed({ vm }: { vm: BriefVm }) {
+  const each = (vm.volumes ?? []).map(name => ["volume", "content", "--", name]);
+  const { data, error } = useDetail<VolumeContent[]>({ each }, { stamp: every(300) });
+  if (error || data?.some(content => !content.complete)) return <span title={error}>unknown</span>;
+  const disks = data?.flatMap(({ files }) => files.filter(file => file.kind === "disk" && file.used_by.includes(vm.name)));
+  return disks?.length ? bytes(sum(disks, file => file.allocated_bytes ?? file.bytes)) : "";
+}
 
 const COLUMNS: Column<BriefVm>[] = [
   NAME,
@@ -78,6 +89,7 @@ const COLUMNS: Column<BriefVm>[] = [
   },
   { title: "System", isOptional: true, value: vm => vm.os ?? "" },
   { title: "Volumes", isOptional: true, value: vm => some(vm.volumes ?? []) },
+  { title: "Disk space", isOptional: true, cell: vm => <SpaceUsed vm={vm} /> },
   { title: "Networks", isOptional: true, value: vm => some(vm.networks ?? []) },
   { title: "Schedule", isOptional: true, value: vm => scheduleText(vm.backup_schedule) },
   { title: "Waiting edit", isOptional: true, value: vm => (vm.pending_restart && vm.runs ? "yes" : "") },

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The volumes: how full they are, what is on them, and how each node reaches them.
 import { fileActions, volumeActions } from "../actions/volume";
-import type { BriefVolume, VolumeFile, WholeVolume } from "../api/storage";
+import type { BriefVolume, VolumeContent, VolumeFile, WholeVolume } from "../api/storage";
 import { primary, report } from "../dialogs/inputs";
 import { uploadImage } from "../forms/image";
 import { addVolume } from "../forms/volume";
@@ -101,7 +101,7 @@ export const VolumesView = () => (
 
 const Content = ({ name }: { name: string }) => (
   <Loaded
-    answer={useDetail<{ complete: boolean; files: VolumeFile[] }>(["volume", "content", "--", name], {
+    answer={useDetail<VolumeContent>(["volume", "content", "--", name], {
       stamp: every(300),
     })}
   >

@@ -97,6 +97,15 @@ refused 1 'apart' ctl rule set together pair typed child
 equal "the rules" "apart:db:True:typed,child spread:db:False:child,third" "$(rules)"
 done_ ctl rule remove spread db
 refused 3 'there is no rule' ctl rule remove spread db
+
+note "host devices wait for the next start, and no restart is made that would leave the VM off"
+changes_nothing 1 'does not name a host device' '"host_devices": ["pci 81:00.0"]'
+changes_nothing 1 '81:00.0' '"host_devices": ["pci 0000:81:00.0"]' --restart
+mdev=4b20d080-1b54-4048-85b3-a6a62d165c01
+equal "the changes" host_devices:next-start "$(changes '"host_devices": ["pci 0000:81:00.0", "usb 046d:c52b", "mdev '$mdev'"]')"
+reads_back
+done_ apply '"host_devices": ["usb 046d:c52b"]'
+equal "the devices" "usb 046d:c52b" "$(spec '",".join(d["spec"]["host_devices"])')"
 for name in child third; do
 	done_ ctl vm stop $name --force
 	done_ ctl vm remove $name --with-disks --yes
