@@ -3,7 +3,6 @@
 
 #include "api/json_field.h"
 #include "frontends/gate/daemon.h"
-#include "frontends/gate/read.h"
 #include "frontends/gate/resource.h"
 #include "frontends/gate/routes.h"
 
@@ -124,45 +123,4 @@ void gate_serve_item(struct call *call)
 	json_auto_t *all = read_all(call);
 
 	write_item(call, all);
-}
-
-static bool has_store(struct call *call)
-{
-	json_auto_t *volumes = gate_ask(call, json_pack("{ss}", "do", "volumes"));
-	const json_t *volume;
-	size_t i;
-
-	json_array_foreach(volumes, i, volume)
-		if (field_true(volume, "for_backups"))
-			return true;
-	return false;
-}
-
-/* clusterctl fails without a store, and for a VM without backups. Here these lists are empty. */
-static json_t *read_points(struct call *call)
-{
-	json_t *points = has_store(call) ? read_all(call) : NULL;
-
-	if (points)
-		return points;
-	if (field_is(call->error, "code", "no-such"))
-		json_decref(steal_ptr(call->error));
-	if (!call->error && call->name && gate_move_to(call, GATE_QUICK) == 0)
-		json_decref(gate_read_named(call, "vm", call->name));
-	return call->error ? NULL : json_array();
-}
-
-void gate_serve_points(struct call *call)
-{
-	json_auto_t *points = read_points(call);
-
-	if (points)
-		call_write(call, gate_list_page(call, points));
-}
-
-void gate_serve_point(struct call *call)
-{
-	json_auto_t *points = read_points(call);
-
-	write_item(call, points);
 }

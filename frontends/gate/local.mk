@@ -19,6 +19,7 @@ noinst_LIBRARIES += %D%/libgate.a
 	%D%/list.c \
 	%D%/list.h \
 	%D%/openapi.c \
+	%D%/points.c \
 	%D%/put_vm.c \
 	%D%/read.c \
 	%D%/read.h \

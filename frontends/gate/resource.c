@@ -106,12 +106,21 @@ static void check_promises(struct call *call)
 			  "If-None-Match is supported only for a PUT of a VM's spec");
 }
 
+/* clusterctl takes a name with one of these characters for a selection of VMs, even after "--". */
+static void check_vm_name(struct call *call)
+{
+	if (strstr(call->route->path, "/vms/{name}") && strpbrk(call->name, "=,*?["))
+		call_fail(call, "no-such", "there is no VM '%s', and a path cannot select several "
+			  "VMs: use the exact name of one", call->name);
+}
+
 int gate_line_make(struct call *call, struct resource_line *line)
 {
 	const struct route *route = call->route;
 	_cleanup_(freep) char *command = mem_strdup(route->command);
 
 	*line = (struct resource_line){ json_array(), json_array() };
+	check_vm_name(call);
 	if (strcmp(route->method, "GET") != 0)
 		check_promises(call);
 	for (char *rest = command; rest;)
@@ -153,13 +162,24 @@ json_t *gate_resource_result(struct call *call, json_int_t exit, json_t *printed
 	return call->error ? NULL : json_incref(printed);
 }
 
-json_t *gate_line_run(struct call *call, const struct resource_line *line)
+json_t *gate_line_ask(struct call *call, const struct resource_line *line)
 {
-	json_auto_t *answer = gate_ask_relay(call, json_pack("{ss so ss}", "do", "run", "args",
-		gate_line_args(line), "input", buf_str(&line->input)));
+	return gate_ask_relay(call, json_pack("{ss so ss}", "do", "run", "args",
+					      gate_line_args(line), "input",
+					      buf_str(&line->input)));
+}
 
+json_t *gate_line_result(struct call *call, const json_t *answer)
+{
 	return gate_resource_result(call, field_number(answer, "exit"),
 				    json_object_get(answer, "result"), field_text(answer, "said"));
+}
+
+json_t *gate_line_run(struct call *call, const struct resource_line *line)
+{
+	json_auto_t *answer = gate_line_ask(call, line);
+
+	return gate_line_result(call, answer);
 }
 
 json_t *gate_resource_run(struct call *call)

@@ -20,7 +20,11 @@ void gate_line_free(struct resource_line *line);
 /* A new array with the whole line. */
 json_t *gate_line_args(const struct resource_line *line);
 
+/* Runs the line. The new object has "exit", "result" and "said", also if the command has failed. */
+json_t *gate_line_ask(struct call *call, const struct resource_line *line);
+
 /* These return a new reference to what the command prints with --json. */
+json_t *gate_line_result(struct call *call, const json_t *answer);
 json_t *gate_line_run(struct call *call, const struct resource_line *line);
 json_t *gate_resource_run(struct call *call);
 json_t *gate_resource_result(struct call *call, json_int_t exit, json_t *printed, const char *said);

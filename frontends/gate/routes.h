@@ -20,6 +20,7 @@ struct route {
 	const char *member; /* of the answer, which holds the list; NULL: the answer is the list */
 	const char *created_by; /* the field of the body or answer that names what it creates */
 	const char *created_in; /* the collection that has it afterwards; NULL: this path */
+	bool is_job;            /* it may copy disks for hours */
 	bool needs_no_key, takes_any_body;
 };
 
@@ -49,8 +50,10 @@ void gate_serve_put_vm(struct call *call);
 /* list.c */
 void gate_serve_list(struct call *call);
 void gate_serve_item(struct call *call);
+/* points.c */
 void gate_serve_points(struct call *call);
 void gate_serve_point(struct call *call);
+void gate_serve_use_point(struct call *call);
 /* resource.c */
 void gate_serve_run(struct call *call);
 void gate_serve_backup(struct call *call);

@@ -38,6 +38,9 @@
         - [vm, {name: app2, spec: {memory: 64}}, invalid]
         - [image, {name: tools.iso, volume: data, src: "{{ folder }}/cert.pem"}, exists]
         - [api_key, {name: ci}, exists]
+        - [vm, {name: "a*1", spec: {}}, invalid]
+        - [snapshot, {vm: "app1,app2", name: both, state: absent}, invalid]
+        - [restore_point, {vm: "a*2", point: none, state: absent}, invalid]
 
     - name: an upload without a gate, and removals
       include_tasks: ansible_once.yml

@@ -99,6 +99,12 @@ class Storage(ResourceTest):
         self.expect(409, f"DELETE /v1/images/{used['id']}")
         self.delete(f"/v1/images/{orphan['id']}")
 
+    def test_a_path_selects_nothing(self) -> None:
+        self.add_vm("a", tags=["db"])
+        for name in ("*", "%3F", "[a]", "a,a", "tag=db"):
+            self.expect(404, f"DELETE /v1/vms/{name}?disks=1")
+        self.assertEqual(len(files()), 1)
+
     def test_pages_and_rules(self) -> None:
         for name, tags in (("a", ["web"]), ("b", ["web2"]), ("c", ["db", "web"])):
             self.add_vm(name, tags=tags)
@@ -130,6 +136,8 @@ class Storage(ResourceTest):
         self.add_vm("a")
         self.assertEqual(self.names("/v1/vms/a/restore-points"), [])
         path = self.create("/v1/vms/a/restore-points?wait=100", {"full": True})
+        self.expect(404, f"POST {path[:-1]}/restore", {"in_place": True})
+        self.expect(404, f"DELETE {path[:-1]}")
         self.delete("/v1/vms/a?disks=1")
         self.assertEqual(self.names("/v1/restore-points?vm=a", "point"), [self.created["point"]])
         self.expect(200, f"POST {path}/restore?plan=1")
@@ -138,6 +146,22 @@ class Storage(ResourceTest):
             self.delete(f"/v1/images/data:{Path(old).relative_to(SCRATCH / 'data')}")
         self.expect(200, f"POST {path}/restore", {"as": "b"})
         self.delete("/v1/vms/b?disks=1")
+        self.delete(path)
+
+    def test_an_unreadable_store(self) -> None:
+        self.add_volume("store", "backups")
+        self.add_vm("a")
+        path = self.create("/v1/vms/a/restore-points", {})
+        points = self.names("/v1/restore-points", "point")
+        self.assertIsNone(self.headers["X-Incomplete"])
+        self.add_volume("lost", "backups")
+        (SCRATCH / "lost").rename(SCRATCH / "away")
+        self.assertEqual(self.names("/v1/restore-points", "point"), points)
+        self.assertEqual(self.headers["X-Incomplete"], "true")
+        self.expect(200, f"GET {path}")
+        self.expect(200, f"POST {path}/restore?plan=1", {"as": "b"})
+        self.assertIn("lost", self.expect(503, f"GET {path[:-1]}")["text"])
+        (SCRATCH / "away").rename(SCRATCH / "lost")
         self.delete(path)
 
     def test_upload(self) -> None:

@@ -52,6 +52,13 @@ def result_of(status: int, result: Any, said: str) -> Any:
     return result
 
 
+def one_vm(name: str) -> str:
+    """clusterctl takes a name with one of these characters for a selection, and would change the VMs that match."""
+    if set(name) & set("=,*?["):
+        raise Refusal("invalid", f"'{name}' is a selection, and not the name of a VM: name one VM, and use a loop for several")
+    return name
+
+
 def size_of(file: BinaryIO) -> int:
     return os.fstat(file.fileno()).st_size
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from ..module_utils.cluster import Record, Refusal
+from ..module_utils.cluster import Record, Refusal, one_vm
 from ..module_utils.task import ANY_STORE, STATE, Task, run_module
 
 DOCUMENTATION = """
@@ -61,7 +61,7 @@ def newest(task: Task) -> Record | None:
 def work(task: Task) -> Record:
     name, max_age_s = task.params["point"], task.params["max_age_s"]
     if task.params["state"] == "absent":
-        if any(point["point"] == name for point in points_of(task, task.name)):
+        if any(point["point"] == name for point in points_of(task, one_vm(task.name))):
             task.call("vm backup remove", {"yes": True, "plan": task.checks}, task.name, name)
             task.note_all({"vm": task.name, "point": name}, None)
         return {"restore_point": None}

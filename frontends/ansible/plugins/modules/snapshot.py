@@ -2,7 +2,7 @@
 """Take and remove a snapshot of a VM."""
 from __future__ import annotations
 
-from ..module_utils.cluster import Record, Refusal
+from ..module_utils.cluster import Record, Refusal, one_vm
 from ..module_utils.task import STATE, Task, run_module
 
 DOCUMENTATION = """
@@ -36,7 +36,7 @@ OPTIONS = {
 
 
 def find(task: Task) -> Record | None:
-    vm = task.cluster.vm(task.params["vm"]) or {"snapshots": []}
+    vm = task.cluster.vm(one_vm(task.params["vm"])) or {"snapshots": []}
     return next((snapshot for snapshot in vm["snapshots"] if snapshot["name"] == task.name), None)
 
 

@@ -6,7 +6,7 @@ import hashlib
 from xml.dom import minidom
 from xml.parsers.expat import ExpatError
 
-from ..module_utils.cluster import Record, Refusal
+from ..module_utils.cluster import Record, Refusal, one_vm
 from ..module_utils.redact import HIDDEN, vm_without_secrets, without_secrets
 from ..module_utils.spec import apply_spec, spec_for_diff, wanted_spec
 from ..module_utils.task import ANY_STORE, Task, as_pairs, run_module
@@ -235,7 +235,7 @@ def follow_options(task: Task, vm: Record | None) -> None:
 def work(task: Task) -> Record:
     if {"memory", "vcpus"} & set(task.params["settings"]):
         raise Refusal("invalid", "memory and vcpus are not allowed in settings: use the options memory_mib and vcpus")
-    vm = task.cluster.vm(task.name)
+    vm = task.cluster.vm(one_vm(task.name))
     if task.params["state"] == "absent":
         if vm:
             before = spec_for_diff(task)

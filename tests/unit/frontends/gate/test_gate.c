@@ -151,6 +151,11 @@ static void test_resource_lines(void)
 		{ "POST", "/v1/channels", "{}", "{'kind': 'mail'}" },
 		{ "POST", "/v1/volumes", "{}", "{'name': 'v', 'nodes': ['a,b']}" },
 		{ "PUT", "/v1/rules/apart/db", "{}", "{'vms': [1]}" },
+		{ "DELETE", "/v1/vms/*", "{'disks': '1'}", "{}" },
+		{ "POST", "/v1/vms/tag=db/snapshots/s/revert", "{}", "{}" },
+		{ "POST", "/v1/vms/a,b/restore-points", "{}", "{}" },
+		{ "PUT", "/v1/vms/w?/spec", "{}", "{'spec': {}}" },
+		{ "GET", "/v1/vms/[ab]/snapshots", "{}", "{}" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
