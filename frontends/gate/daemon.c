@@ -8,6 +8,7 @@
 #include "api/json_field.h"
 #include "api/program.h"
 #include "base/mem.h"
+#include "frontends/gate/routes.h"
 #include "process/clock.h"
 
 #define BEARER "Bearer"
@@ -29,6 +30,13 @@ static int take_place(struct call *call, enum gate_place place)
 				 "later, or use another node");
 	call->place = place;
 	return 0;
+}
+
+enum gate_place gate_slow_place(const struct call *call)
+{
+	bool copies = call->route->is_job || json_object_get(call->query, "clone_of");
+
+	return copies && !call->plan && !call->is_reader ? GATE_JOB : GATE_SLOW;
 }
 
 static int open_socket(struct call *call)
@@ -180,7 +188,7 @@ int gate_run(struct call *call, const char *word, const char *input, struct buf 
 
 	if (strlen(input) > CLIENT_REQUEST_MAX)
 		return call_fail_too_large(call);
-	if (gate_start(call, GATE_SLOW, args, &child) < 0)
+	if (gate_start(call, gate_slow_place(call), args, &child) < 0)
 		return -EINVAL;
 	r = run_finish(child, input, strlen(input), RUN_FOREVER, &result);
 	if (r < 0)

@@ -13,6 +13,8 @@ enum { GATE_DAEMON_MS = 60000 };
 int gate_login(struct call *call);
 /* Takes a place of that kind instead of the present one, with a new connection. */
 int gate_move_to(struct call *call, enum gate_place place);
+/* The kind of place in which the call runs clusterctl, and waits for its operation. */
+enum gate_place gate_slow_place(const struct call *call);
 
 int gate_send(struct call *call, json_t *request);
 /* Sets the error for a result of client_next(). */

@@ -44,6 +44,11 @@ bool gate_route_is_upload(const struct call *call)
 	return params && strcmp(route->method, call->method) == 0;
 }
 
+bool gate_route_says(const struct route *route)
+{
+	return route->command && strcmp(route->method, "GET") != 0;
+}
+
 int gate_route_find(struct call *call)
 {
 	_cleanup_(buf_free) struct buf allowed = { 0 };

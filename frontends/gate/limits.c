@@ -26,6 +26,7 @@ bool gate_place_take(enum gate_place kind, uint64_t wait_ms)
 {
 	struct timespec end = clock_deadline(wait_ms);
 	unsigned most = kind == GATE_SLOW_READER ? GATE_SLOW_READER_PLACES
+			: kind == GATE_JOB       ? GATE_JOB_PLACES
 			: kind == GATE_UPLOAD    ? GATE_UPLOAD_PLACES : GATE_PLACES;
 	bool has_room;
 	int r = 0;

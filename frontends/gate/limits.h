@@ -18,6 +18,7 @@ enum {
 	GATE_WRONG_KEYS_MS = 60000,
 	GATE_PLACES = 8, /* of each kind; the daemon has 48 for the gate and operators */
 	GATE_SLOW_READER_PLACES = 4,
+	GATE_JOB_PLACES = 4,
 	GATE_UPLOAD_PLACES = 4,
 	GATE_UPLOAD_STEP = 64 * 1024, /* so much of an upload must arrive … */
 	GATE_UPLOAD_STEP_MS = 60000,  /* … in this time */
@@ -33,6 +34,7 @@ enum gate_place {
 	GATE_STREAM,
 	GATE_STREAM_READER,
 	GATE_UPLOAD,
+	GATE_JOB,
 	GATE_PLACE_KINDS,
 };
 

@@ -89,6 +89,8 @@ static json_t *add_response(json_t *operation, const struct route *route, const 
 	if (route->serve == gate_serve_vm || route->serve == gate_serve_spec ||
 	    route->serve == gate_serve_put_spec)
 		add_header(response, "ETag", "string", "the value for If-Match");
+	if (route->serve == gate_serve_points)
+		add_header(response, "X-Incomplete", "boolean", "a backup store cannot be read");
 	if (route->serve == gate_serve_feed)
 		json_object_set_new(json_object_get(response, "content"), "text/event-stream",
 				    json_object());
@@ -135,7 +137,8 @@ static json_t *add_route(json_t *paths, const struct route *route, json_t *body)
 	if (*gate_field_type(route->query, "wait"))
 		add_header(add_response(operation, route, "202", "the operation is still running"),
 			   "Location", "string", "the path of the operation");
-	if (route->serve == gate_serve_change || route->serve == gate_serve_delete_vm)
+	if (route->serve == gate_serve_change || route->serve == gate_serve_delete_vm ||
+	    route->serve == gate_serve_put_setting)
 		add_condition(operation, "Idempotency-Key", "carry the request out only once");
 	if (route->serve == gate_serve_put_vm || route->serve == gate_serve_put_spec) {
 		add_condition(operation, "If-Match", "change the VM only if it has this ETag");
@@ -143,6 +146,8 @@ static json_t *add_route(json_t *paths, const struct route *route, json_t *body)
 	}
 	if (route->serve == gate_serve_put_spec)
 		add_condition(operation, "If-None-Match", "*: fail if the VM exists");
+	if (*gate_field_type(route->query, "after"))
+		add_condition(operation, "Last-Event-ID", "the id of the last known event");
 	return operation;
 }
 

@@ -159,6 +159,9 @@ json_t *gate_resource_result(struct call *call, json_int_t exit, json_t *printed
 		call_fail(call, "failed", "%s", said);
 	else if (!json_is_object(printed) && !json_is_array(printed))
 		call_fail(call, "unknown-outcome", "clusterctl returned no result: %s", said);
+	/* Only this text names the files that a change keeps, or that a plan would delete. */
+	if (*said && json_is_object(printed) && gate_route_says(call->route))
+		json_object_set_new(printed, "said", json_string(said));
 	return call->error ? NULL : json_incref(printed);
 }
 
@@ -215,7 +218,7 @@ static json_t *run_and_wait(struct call *call)
 	if (!field_number(result, "op") || !json_object_get(call->query, "wait"))
 		return result;
 	/* The change is made, so a failure to watch it must not look like a refusal. */
-	if (call->wait_s && gate_move_to(call, GATE_SLOW) < 0) {
+	if (call->wait_s && gate_move_to(call, gate_slow_place(call)) < 0) {
 		json_decref(steal_ptr(call->error));
 		call->wait_s = 0;
 	}

@@ -34,6 +34,8 @@ int gate_route_find(struct call *call);
 int gate_route_read(struct call *call);
 /* Whether the body is a file, so that the call must be served before its body arrives. */
 bool gate_route_is_upload(const struct call *call);
+/* Whether the answer has the messages of the route's command, in the field "said". */
+bool gate_route_says(const struct route *route);
 /* All from the request to the answer, or to the beginning of a stream or an upload. */
 void gate_serve(struct call *call);
 

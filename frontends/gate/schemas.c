@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "api/vm_spec.h"
-#include "frontends/gate/fields.h"
+#include "frontends/gate/routes.h"
 
 #define ALWAYS(name, type, help) { name, type, help, .required = true }
 
@@ -189,6 +189,13 @@ static void allow_messages(json_t *schema)
 			    gate_type_schema("any{}", "the values in the text"));
 }
 
+static void allow_said(json_t *schema)
+{
+	assert(schema);
+	json_object_set_new(json_object_get(schema, "properties"), "said",
+			    gate_type_schema("string", "messages, such as which files were kept"));
+}
+
 json_t *gate_schemas(void)
 {
 	json_t *schemas = json_loads(gate_record_schemas, 0, NULL), *schema;
@@ -205,6 +212,9 @@ json_t *gate_schemas(void)
 		allow_messages(schema);
 	json_object_foreach(typed_vm, name, schema)
 		add_schema(schemas, name, json_incref(schema));
+	for (const struct route *route = gate_routes; route->method; route++)
+		if (gate_route_says(route))
+			allow_said(json_object_get(schemas, route->answer));
 	add_schema(schemas, "Scalar", gate_type_schema("string|number|boolean", NULL));
 	add_schema(schemas, "Value",
 		   gate_type_schema("Scalar|Scalar[]",

@@ -19,6 +19,7 @@ enum { TIDY_UP_MS = 30000 };
 struct upload {
 	struct running *child;
 	int pipe; /* to the child; -1 once it takes no more */
+	int stall_ms;
 	uint64_t size, passed;
 	uint64_t in_step, deadline_ms; /* the bytes that have come since the deadline was set */
 };
@@ -42,27 +43,32 @@ static bool plan_passes(struct call *call, struct resource_line *line)
 	return !call->error;
 }
 
+void gate_upload_begin(struct call *call, struct running *child, uint64_t size, int stall_ms)
+{
+	call->upload = mem_new(struct upload);
+	*call->upload = (struct upload){ .child = child, .pipe = run_take_input(child),
+					 .stall_ms = stall_ms, .size = size,
+					 .deadline_ms = clock_ms() + GATE_UPLOAD_STEP_MS };
+	fcntl(call->upload->pipe, F_SETFL, O_NONBLOCK);
+}
+
 void gate_serve_upload(struct call *call)
 {
 	_cleanup_(gate_line_free) struct resource_line line = { 0 };
-	struct upload upload = { 0 };
+	struct running *child = NULL;
+	uint64_t size = 0;
 	json_auto_t *args = NULL;
 
-	if (read_size(call, &upload.size) < 0 || gate_line_make(call, &line) < 0)
+	if (read_size(call, &size) < 0 || gate_line_make(call, &line) < 0)
 		return;
-	json_array_append_new(line.options, json_sprintf("--size=%lld", (json_int_t)upload.size));
+	json_array_append_new(line.options, json_sprintf("--size=%lld", (json_int_t)size));
 	json_array_append_new(line.words, json_string("-"));
 	if (!plan_passes(call, &line))
 		return;
 	json_array_append_new(line.options, json_string("--json"));
 	args = gate_line_args(&line);
-	if (gate_start(call, GATE_UPLOAD, args, &upload.child) < 0)
-		return;
-	upload.pipe = run_take_input(upload.child);
-	fcntl(upload.pipe, F_SETFL, O_NONBLOCK);
-	upload.deadline_ms = clock_ms() + GATE_UPLOAD_STEP_MS;
-	call->upload = mem_new(struct upload);
-	*call->upload = upload;
+	if (gate_start(call, GATE_UPLOAD, args, &child) == 0)
+		gate_upload_begin(call, child, size, GATE_UPLOAD_STALL_S * 1000);
 }
 
 static void close_pipe(struct upload *upload)
@@ -85,7 +91,7 @@ static int pass_on(struct upload *upload, const char *part, size_t len)
 			upload->passed += (size_t)n;
 		} else if (errno != EAGAIN && errno != EINTR) {
 			return -errno;
-		} else if (poll(&writable, 1, GATE_UPLOAD_STALL_S * 1000) == 0) {
+		} else if (poll(&writable, 1, upload->stall_ms) == 0) {
 			return -ETIMEDOUT;
 		}
 	}
@@ -96,11 +102,15 @@ void gate_upload_feed(struct call *call, const char *part, size_t len)
 {
 	struct upload *upload = call->upload;
 	uint64_t begun_ms = clock_ms();
-	int r = upload->pipe < 0 ? 0 : pass_on(upload, part, len);
+	int r;
 
+	/* A failed upload gets no more time, so that the rest of a large file holds no place. */
+	if (upload->pipe < 0)
+		return;
+	r = pass_on(upload, part, len);
 	if (r == -ETIMEDOUT)
 		call_fail(call, "timeout", "the upload failed, because volume %s took no data for "
-			  "%d s: check the volume", call->name, GATE_UPLOAD_STALL_S);
+			  "%d s: check the volume", call->name, upload->stall_ms / 1000);
 	if (r < 0)
 		close_pipe(upload);
 	upload->deadline_ms += clock_ms() - begun_ms;
@@ -120,12 +130,16 @@ void gate_upload_end(struct call *call)
 {
 	_cleanup_(freep) struct upload *upload = steal_ptr(call->upload);
 	_cleanup_(run_result_free) struct run_result result = { 0 };
-	bool is_whole = upload->passed == upload->size;
+	int wait_ms = upload->passed == upload->size ? upload->stall_ms : TIDY_UP_MS;
 	json_auto_t *printed = NULL;
 
 	close_pipe(upload);
-	run_finish(upload->child, "", 0, is_whole ? RUN_FOREVER : TIDY_UP_MS, &result);
-	if (!result.exited)
+	run_finish(upload->child, "", 0, (uint64_t)wait_ms, &result);
+	if (result.timed_out)
+		call_fail(call, "unknown-outcome", "the upload did not finish within %d s after "
+			  "its last byte: check volume %s, and see /v1/images for the file",
+			  wait_ms / 1000, call->name);
+	else if (!result.exited)
 		call_fail(call, "unknown-outcome",
 			  "clusterctl was killed during the upload: see /v1/images for the file");
 	printed = json_loads(buf_str(&result.output), 0, NULL);

@@ -7,7 +7,10 @@
 #define FRONTENDS_GATE_UPLOAD_H
 
 #include "frontends/gate/call.h"
+#include "process/run.h"
 
+/* Takes the child, which gets size bytes. It may stall for stall_ms, also after the last byte. */
+void gate_upload_begin(struct call *call, struct running *child, uint64_t size, int stall_ms);
 /* Blocks until clusterctl has taken the part. After a failure, it drops the parts. */
 void gate_upload_feed(struct call *call, const char *part, size_t len);
 /* When the client is too slow, unless more arrives. Time spent on the volume does not count. */

@@ -92,9 +92,10 @@ class Storage(ResourceTest):
         disks = self.add_vm("a", disks=[DISK] * 3)["after"]["disks"]
         self.expect(200, "PUT /v1/vms/a/spec?delete_disks=1", {"spec": {"disks": disks[:2]}})
         self.expect(200, "PUT /v1/vms/a/spec?delete_disks=0", {"spec": {"disks": disks[:1]}})
-        self.expect(200, "DELETE /v1/vms/a?disks=1&plan=1")
+        plan = self.expect(200, "DELETE /v1/vms/a?disks=1&plan=1")
         self.assertEqual(len(files()), 2)
         used, = self.expect(200, "GET /v1/volumes/data/content?used_by=a", key="reader")["files"]
+        self.assertIn(f"{used['path']} would be removed", plan["said"])
         orphan, = self.expect(200, "GET /v1/volumes/data/content?orphan=1")["files"]
         self.expect(409, f"DELETE /v1/images/{used['id']}")
         self.delete(f"/v1/images/{orphan['id']}")

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests what the gate decides without a daemon: routes, command lines and limits. */
+#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
 #include "frontends/gate/commands.h"
+#include "frontends/gate/daemon.h"
 #include "frontends/gate/list.h"
 #include "frontends/gate/resource.h"
 #include "frontends/gate/routes.h"
 #include "frontends/gate/schemas.h"
 #include "frontends/gate/stamp.h"
+#include "frontends/gate/upload.h"
+#include "process/clock.h"
 #include "tests/unit/unit.h"
 
 DEFINE_CLEANUP(struct call *, call_free);
@@ -276,6 +280,72 @@ static void test_places(void)
 	CU_ASSERT_TRUE(gate_place_take(GATE_STREAM, 0));
 }
 
+static void test_jobs_have_own_places(void)
+{
+	static const struct {
+		const char *method, *path, *query;
+		enum gate_place place;
+	} cases[] = {
+		{ "POST", "/v1/vms/a/restore-points", "{}", GATE_JOB },
+		{ "POST", "/v1/vms/a/restore-points/p/restore", "{}", GATE_JOB },
+		{ "POST", "/v1/vms/a/snapshots", "{}", GATE_JOB },
+		{ "POST", "/v1/volumes/v/fetch", "{}", GATE_JOB },
+		{ "PUT", "/v1/vms/a/spec", "{'clone_of': 'b'}", GATE_JOB },
+		{ "POST", "/v1/vms/a/restore-points", "{'plan': '1'}", GATE_SLOW },
+		{ "DELETE", "/v1/keys/k", "{}", GATE_SLOW },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(call_freep) struct call *call =
+			call_to(cases[i].method, cases[i].path, cases[i].query, "{}");
+
+		CU_ASSERT_EQUAL(gate_slow_place(call), cases[i].place);
+	}
+	for (int i = 0; i <= GATE_JOB_PLACES; i++)
+		CU_ASSERT_EQUAL(gate_place_take(GATE_JOB, 0), i < GATE_JOB_PLACES);
+	CU_ASSERT_TRUE(gate_place_take(GATE_SLOW, 0));
+}
+
+/* The child of this upload reads nothing, and ends after that many seconds. */
+static struct call *upload_to_sleeper(const char *seconds, uint64_t size, int stall_ms)
+{
+	struct call *call = call_to("POST", "/v1/volumes/v/upload", "{'filename': 'a.iso'}", "{}");
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	const struct run run = { .argv = &argv };
+	struct running *child = NULL;
+
+	signal(SIGPIPE, SIG_IGN);
+	argv_add_all(&argv, "sleep", seconds, NULL);
+	CU_ASSERT_FATAL(run_start(&run, &child) == 0);
+	gate_upload_begin(call, child, size, stall_ms);
+	return call;
+}
+
+static void test_failed_upload(void)
+{
+	_cleanup_(call_freep) struct call *call = upload_to_sleeper("0", UINT32_MAX, 60000);
+	static char part[2 << 20];
+	uint64_t deadline_ms;
+
+	gate_upload_feed(call, part, sizeof(part));
+	deadline_ms = gate_upload_deadline(call);
+	while (clock_ms() + GATE_UPLOAD_STEP_MS <= deadline_ms)
+		clock_sleep(1);
+	gate_upload_feed(call, part, sizeof(part));
+	CU_ASSERT_EQUAL(gate_upload_deadline(call), deadline_ms);
+	gate_upload_end(call);
+}
+
+static void test_stalled_upload(void)
+{
+	_cleanup_(call_freep) struct call *call = upload_to_sleeper("10", 1, 1);
+
+	gate_upload_feed(call, "x", 1);
+	gate_upload_end(call);
+	CU_ASSERT_EQUAL(call->status, 504);
+	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&call->output), "after its last byte"));
+}
+
 static void test_arrival(void)
 {
 	int pair[2];
@@ -298,4 +368,5 @@ UNIT_MAIN("gate", { "routes", test_routes }, { "key is needed", test_key_is_need
 	  { "command line", test_command_line }, { "wrong keys", test_wrong_keys },
 	  { "places", test_places }, { "arrival", test_arrival }, { "stamp", test_stamp },
 	  { "resource lines", test_resource_lines }, { "pages", test_pages },
-	  { "schemas", test_schemas })
+	  { "schemas", test_schemas }, { "jobs have own places", test_jobs_have_own_places },
+	  { "failed upload", test_failed_upload }, { "stalled upload", test_stalled_upload })
