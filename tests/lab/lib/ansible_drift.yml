@@ -35,6 +35,7 @@
       include_tasks: ansible_once.yml
       loop:
         - [vm, {name: app3, clone_of: misspelt, spec: {}}, no-such]
+        - [vm, {name: app3, clone_of: misspelt, spec: {tags: [foreseen]}}, no-such]
         - [vm, {name: app2, spec: {memory: 64}}, invalid]
         - [image, {name: tools.iso, volume: data, src: "{{ folder }}/cert.pem"}, exists]
         - [api_key, {name: ci}, exists]

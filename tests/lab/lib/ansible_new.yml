@@ -25,6 +25,7 @@
         clone_of: tpl
         spec: {tags: [app]}
         user_data: "#cloud-config\npassword: hush-user\n"
+        network_config: "version: 2 # hush-network\n"
         settings: {downtime: 2s}
         state: running
     - clusterd.cluster.vm: {name: app2, clone_of: tpl, spec: {cd: "data:iso/tools.iso"}}

@@ -26,6 +26,15 @@ class Refusal(Exception):
         self.code = code
 
 
+class FailedWithResult(Refusal):
+    """A command has printed its result, but its exit status is not 0."""
+
+    def __init__(self, status: int, result: Any, said: str) -> None:
+        super().__init__("failed", said.strip() or f"the command's exit status is {status}")
+        self.status = status
+        self.result = result
+
+
 def data_of(lines: bytes) -> Any:
     """Joins the records of an answer."""
     try:
@@ -48,6 +57,8 @@ def result_of(status: int, result: Any, said: str) -> Any:
     """What a command of clusterctl has printed, unless it has failed."""
     if status:
         error = result.get("error", {}) if isinstance(result, dict) else {}
+        if result is not None and not error:
+            raise FailedWithResult(status, result, said)
         raise Refusal(error.get("code", "failed"), error.get("text") or said.strip())
     return result
 
@@ -180,6 +191,7 @@ class Cluster:
     def named(self, verb: str, name: str) -> Any:
         return next((record for record in self.ask(verb) if record["name"] == name), None)
 
-    def run(self, line: list[str], stdin: str, timeout_s: int) -> Any:
+    def run(self, line: list[str], stdin: str, timeout_s: int) -> tuple[Any, str]:
+        """Returns the result and the messages of the command."""
         answer = self.way.send({"id": 1, "do": "run", "args": line, "input": stdin}, timeout_s + ANSWER_S)
-        return result_of(answer["exit"], answer["result"], answer["said"])
+        return result_of(answer["exit"], answer["result"], answer["said"]), answer["said"]

@@ -16,10 +16,11 @@ def wanted_spec(params: Record) -> Record:
     for field, option, value in (("power", "state", power), *((key, key, params[key]) for key in ("memory_mib", "vcpus"))):
         if value is not None and spec.setdefault(field, value) != value:
             raise Refusal("invalid", f"spec.{field} contradicts the option {option}: remove one of them")
-    if params["user_data"] is not None:
+    secrets = {key: params[key] for key in ("user_data", "network_config") if params[key] is not None}
+    if secrets:
         if not isinstance(spec.get("cloud_init") or {}, dict):
             raise Refusal("invalid", "spec.cloud_init must be a dictionary")
-        spec["cloud_init"] = {**(spec.get("cloud_init") or {}), "user_data": params["user_data"]}
+        spec["cloud_init"] = {**(spec.get("cloud_init") or {}), **secrets}
     return spec
 
 
@@ -38,7 +39,10 @@ def apply_spec(task: Task, spec: Record, only_plan: bool = False) -> Record:
         applied = task.run("vm apply", {**options, "plan": only_plan}, task.name, "-", stdin=json.dumps({"spec": spec}))
     except Refusal as refusal:
         task.excuse(refusal)
-        applied = {"changed": True, "before": None, "after": spec_without_secrets(spec), "warnings": [], "changes": []}
+        before = task.call("vm spec", {}, task.name)["spec"] if task.cluster.vm(task.name) else None
+        after = {**(before or {}), **spec_without_secrets(spec)}
+        task.note("spec", before, after)
+        return after
     if applied["changed"] and not only_plan:
         task.note("spec", applied["before"], applied["after"])
         if applied["before"] == applied["after"]:

@@ -22,7 +22,7 @@ STATE: Record = {"state": {"type": "str", "choices": ["present", "absent"], "def
 PARAMS_AND_SECRETS: Record = {
     "params": {"type": "dict", "default": {}},
     "secrets": {"type": "dict", "default": {}, "no_log": True},
-    "update_secrets": {"type": "bool", "default": False, "no_log": False},
+    "update_secrets": {"type": "bool", "no_log": False},
 }
 # A backup needs a store even if its task names none.
 ANY_STORE = "a backup store"
@@ -62,6 +62,10 @@ def updated(present: Record, given: Record) -> Record:
     return {key: as_text(value) for key, value in {**present, **given}.items() if as_text(value)}
 
 
+def words_of(text: str) -> set[str]:
+    return {word.rstrip(".") for word in re.findall(r"[\w.+-]+", text)}
+
+
 class Task:
     def __init__(self, module: AnsibleModule, diff: Record) -> None:
         self.module = module
@@ -70,8 +74,9 @@ class Task:
         self.checks: bool = module.check_mode
         self.diff = diff
         self.creates: list[str] = []
+        self.said: list[str] = []
         options = [value for key, value in self.params.items() if key not in (*CONNECTION, "_foreseen")]
-        self.mentions = set(re.findall(r"[\w.+-]+", json.dumps(options)))
+        self.mentions = words_of(json.dumps(options))
         self.cluster = Cluster(self.params["endpoints"], self.params["key"], self.params["ca_path"])
 
     def note(self, what: str, before: Any, after: Any) -> None:
@@ -86,15 +91,24 @@ class Task:
 
     def excuse(self, refusal: Refusal) -> None:
         """Lets a check pass that lacks something which an earlier task would have created. Raises any other refusal."""
-        awaited = sorted(self.mentions.intersection(self.params["_foreseen"]))
+        named = words_of(str(refusal))
+        if named & {"backup", "backups"}:
+            named.add(ANY_STORE)
+        awaited = sorted(self.mentions.intersection(self.params["_foreseen"], named))
         if not self.checks or not awaited or refusal.code not in ("no-such", "not-ready"):
             raise refusal
         self.module.warn(f"{self.name} cannot be checked until earlier tasks have created {', '.join(awaited)}: {refusal}")
-        self.note("state", "absent", self.params.get("state", "present"))
+        if self.name in self.creates:
+            self.note("state", "absent", self.params.get("state", "present"))
+        else:
+            self.note("waits_for", [], awaited)
 
     def secrets_to_send(self, present: Record | None) -> str:
         """The cluster never shows a secret, so a changed one cannot be noticed."""
         is_kept = present and present["has_secret"] and not self.params["update_secrets"]
+        if is_kept and self.params["secrets"] and self.params["update_secrets"] is None:
+            self.module.warn(f"the secrets of {self.name} were not sent, because it already has some, which cannot be compared: "
+                             "set update_secrets to true to add or replace one, or to false to keep them without this warning")
         return "" if is_kept else secret_lines(self.params["secrets"])
 
     def until(self, what: str, is_reached: Callable[[], bool]) -> None:
@@ -130,7 +144,18 @@ class Task:
 
     def call(self, words: str, options: Record, *args: str, stdin: str = "") -> Any:
         """Unlike run(), it adds no option, and does the same in check mode."""
-        return self.cluster.run([*words.split(), *as_options(options), "--", *args], stdin, self.params["timeout"])
+        result, said = self.cluster.run([*words.split(), *as_options(options), "--", *args], stdin, self.params["timeout"])
+        # A plan that the user has not asked for only precedes the change, which has its own messages.
+        if self.checks or not options.get("plan") or words == self.name:
+            self.report(said)
+        return result
+
+    def report(self, said: str) -> None:
+        """Only the messages of a command name the files that it has kept, or that its plan would delete."""
+        for line in said.splitlines():
+            self.said.append(line)
+            if line.startswith("Warning: "):
+                self.module.warn(line.removeprefix("Warning: "))
 
     def settle(self, words: str, present: Record) -> None:
         """Applies the option `settings`. The cluster says whether they differ; `present` only serves the diff."""
@@ -154,6 +179,8 @@ def run_module(work: Callable[[Task], Record], options: Record, **rules: Any) ->
         except Refusal as refusal:
             task.excuse(refusal)
             result = {}
+        if task.said:
+            result["said"] = task.said
         if task.checks and task.creates:
             result["_creates"] = task.creates
     except Refusal as refusal:

@@ -16,7 +16,11 @@ options:
   kind: {description: How it delivers notifications., type: str, choices: [mail, webhook, program, heartbeat]}
   params: {description: "Parameters as for C(clusterctl notify add), such as C(to) or C(url).", type: dict, default: {}}
   secrets: {description: "C(url), C(token), C(user) or C(sign). They replace all earlier secrets.", type: dict, default: {}}
-  update_secrets: {description: Send I(secrets) even if it has secrets already. That is always a change., type: bool, default: false}
+  update_secrets:
+    description:
+      - Send I(secrets) even if it has secrets already, to add or replace one. That is always a change.
+      - If this option is left out, the task warns when it does not send them.
+    type: bool
   state: {description: Whether the channel should exist., type: str, choices: [present, absent], default: present}
 """
 

@@ -2,7 +2,7 @@
 """Run a command of clusterctl."""
 from __future__ import annotations
 
-from ..module_utils.cluster import Record, Refusal
+from ..module_utils.cluster import FailedWithResult, Record, Refusal
 from ..module_utils.task import Task, as_text, run_module
 
 DOCUMENTATION = """
@@ -11,7 +11,8 @@ short_description: Run a command of clusterctl
 extends_documentation_fragment: clusterd.cluster.connection
 description:
   - Use it for lists, and for actions that have no module, such as a restore.
-  - A command counts as a change unless a reader may run it. Check mode runs it with C(--plan), or skips it if it has none.
+  - A command counts as a change unless it only reads. Check mode runs a change with C(--plan), or skips it if it has none.
+  - A report such as C(status) succeeds even if its exit status warns. Check C(exit) for that.
 options:
   name: {description: "The words of the command, such as C(vm backup list).", type: str, required: true}
   args: {description: Its arguments., type: list, elements: raw, default: []}
@@ -27,7 +28,8 @@ EXAMPLES = """
 """
 
 RETURN = """
-result: {description: What the command prints with C(--json)., type: raw, returned: success}
+result: {description: What the command prints with C(--json)., type: raw, returned: if it has printed a result}
+exit: {description: Its exit status., type: int, returned: with I(result)}
 """
 
 OPTIONS = {
@@ -35,6 +37,8 @@ OPTIONS = {
     "options": {"type": "dict", "default": {}},
     "stdin": {"type": "str", "no_log": True},
 }
+# These commands change nothing, although a reader may not run them.
+PRIVILEGED_READS = ("key list", "fence agents", "node updates", "maintain log")
 
 
 def work(task: Task) -> Record:
@@ -42,15 +46,24 @@ def work(task: Task) -> Record:
     if not command:
         raise Refusal("invalid", f"'{task.name}' is not a command that can be run remotely: see clusterctl --help")
     options, args = dict(task.params["options"]), [as_text(arg) for arg in task.params["args"]]
-    changes = (command["changes"] or command["role"] != "reader") and not options.get("plan")
+    reads = not command["changes"] and (command["role"] == "reader" or task.name in PRIVILEGED_READS)
+    changes = not reads and not options.get("plan")
+    if command["changes"] and not options.get("no-wait"):
+        options.setdefault("timeout", f"{task.params['timeout']}s")
     if changes and task.checks:
         if not any(option["name"] == "plan" for option in command["options"]):
             return {"skipped": True, "msg": f"{task.name} has no --plan"}
         options["plan"] = True
-    result = task.call(task.name, options, *args, stdin=task.params["stdin"] or "")
+    try:
+        result = task.call(task.name, options, *args, stdin=task.params["stdin"] or "")
+    except FailedWithResult as failure:
+        if not reads:
+            task.module.fail_json(msg=str(failure), code=failure.code, result=failure.result, exit=failure.status)
+        task.module.warn(f"{task.name}: {failure}")
+        return {"result": failure.result, "exit": failure.status}
     if changes:
         task.note("command", None, " ".join([task.name, *args]))
-    return {"result": result}
+    return {"result": result, "exit": 0}
 
 
 if __name__ == "__main__":

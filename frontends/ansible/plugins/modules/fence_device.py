@@ -18,7 +18,11 @@ options:
   nodes: {description: "All nodes that it fences, each with its plug or an empty value.", type: dict}
   params: {description: The parameters of the agent., type: dict, default: {}}
   secrets: {description: "The secret parameters of the agent, such as C(password).", type: dict, default: {}}
-  update_secrets: {description: Send I(secrets) even if it has secrets already. That is always a change., type: bool, default: false}
+  update_secrets:
+    description:
+      - Send I(secrets) even if it has secrets already, to add or replace one. That is always a change.
+      - If this option is left out, the task warns when it does not send them.
+    type: bool
   state: {description: Whether the device should exist., type: str, choices: [present, absent], default: present}
 """
 

@@ -15,7 +15,7 @@ options:
   name: {description: "The file name, which ends with C(.iso), C(.qcow2), C(.img) or C(.raw).", type: str, required: true}
   volume: {description: The volume that holds it., type: str, required: true}
   src: {description: A file to upload from the host that runs the task., type: path}
-  url: {description: A URL from which a node downloads it., type: str}
+  url: {description: "A URL from which a node downloads it. Ansible does not log it, but users of that node can see it.", type: str}
   checksum: {description: "C(sha256:HEX) or C(sha512:HEX), which a new image must match.", type: str}
   state: {description: Whether the image should exist., type: str, choices: [present, absent], default: present}
 """
@@ -35,7 +35,7 @@ OPTIONS = {
     **STATE,
     "volume": {"type": "str", "required": True},
     "src": {"type": "path"},
-    "url": {"type": "str"},
+    "url": {"type": "str", "no_log": True},
     "checksum": {"type": "str"},
 }
 
@@ -60,7 +60,8 @@ def upload(task: Task, image: Record | None) -> None:
             return
         task.call("image upload", {"name": task.name, "size": size_of(file), "checksum": checksum, "plan": True}, volume, "-")
         if not task.checks:
-            task.cluster.way.upload(volume, task.name, checksum, file, task.params["timeout"])
+            for warning in task.cluster.way.upload(volume, task.name, checksum, file, task.params["timeout"])["warnings"]:
+                task.module.warn(warning)
 
 
 def work(task: Task) -> Record:

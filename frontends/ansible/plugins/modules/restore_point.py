@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from ..module_utils.cluster import Record, Refusal, one_vm
+from ..module_utils.cluster import FailedWithResult, Record, Refusal, one_vm
 from ..module_utils.task import ANY_STORE, STATE, Task, run_module
 
 DOCUMENTATION = """
@@ -40,20 +40,26 @@ OPTIONS = {
     "full": {"type": "bool", "default": False},
     "point": {"type": "str"},
 }
+STORE_TROUBLE = ("not-ready", "invalid", "denied", "failed", "timeout")
 
 
-def points_of(task: Task, vm: str) -> list[Record]:
+def points_of(task: Task, vm: str) -> tuple[list[Record], Refusal | None]:
+    """Returns the points that can be read, and why there may be more."""
     try:
-        return list(task.call("vm backup list", {}, vm))
+        return list(task.call("vm backup list", {}, vm)), None
+    except FailedWithResult as failure:
+        return list(failure.result), failure
     except Refusal as refusal:
-        if refusal.code != "no-such":
+        if refusal.code not in ("no-such", *STORE_TROUBLE):
             raise
-    return []
+        return [], None if refusal.code == "no-such" else refusal
 
 
 def newest(task: Task) -> Record | None:
     """It asks by UUID, because the points of an earlier VM with this name do not protect the present one."""
-    points = points_of(task, task.cluster.ask("vm", name=task.name)["uuid"])
+    points, trouble = points_of(task, task.cluster.ask("vm", name=task.name)["uuid"])
+    if trouble:
+        task.module.warn(f"not all restore points of {task.name} can be read: {trouble}")
     usable = [point for point in points if not point["damage"] and not point["partial"]]
     return max(usable, key=lambda point: point["at_ms"], default=None)
 
@@ -61,9 +67,12 @@ def newest(task: Task) -> Record | None:
 def work(task: Task) -> Record:
     name, max_age_s = task.params["point"], task.params["max_age_s"]
     if task.params["state"] == "absent":
-        if any(point["point"] == name for point in points_of(task, one_vm(task.name))):
+        points, trouble = points_of(task, one_vm(task.name))
+        if any(point["point"] == name for point in points):
             task.call("vm backup remove", {"yes": True, "plan": task.checks}, task.name, name)
             task.note_all({"vm": task.name, "point": name}, None)
+        elif trouble:
+            raise trouble
         return {"restore_point": None}
     if name:
         raise Refusal("invalid", "the cluster names a new restore point itself: use the option point only with state absent")

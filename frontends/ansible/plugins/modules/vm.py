@@ -32,6 +32,7 @@ options:
       - It cannot be combined with I(definition) or I(create).
     type: dict
   user_data: {description: "The field C(cloud_init.user_data) of I(spec). Unlike I(spec), this option is not logged.", type: str}
+  network_config: {description: "The field C(cloud_init.network_config) of I(spec). This option is not logged either.", type: str}
   restart: {description: Restart the VM if a change of I(spec) cannot be applied while it runs., type: bool}
   delete_disks: {description: Delete the files of the disks that I(spec) leaves out., type: bool}
   linked: {description: "With I(spec) and I(clone_of), build the new VM's disks on those of the template.", type: bool}
@@ -76,6 +77,7 @@ OPTIONS = {
     "state": {"type": "str", "choices": ["present", "running", "stopped", "absent"], "default": "present"},
     "spec": {"type": "dict"},
     "user_data": {"type": "str", "no_log": True},
+    "network_config": {"type": "str", "no_log": True},
     "restart": {"type": "bool"},
     "delete_disks": {"type": "bool"},
     "linked": {"type": "bool"},
@@ -256,4 +258,4 @@ def work(task: Task) -> Record:
 
 if __name__ == "__main__":
     run_module(work, OPTIONS, mutually_exclusive=[("definition", "clone_of"), ("definition", "spec")],
-               required_by={option: "spec" for option in ("user_data", "restart", "delete_disks", "linked")})
+               required_by={option: "spec" for option in ("user_data", "network_config", "restart", "delete_disks", "linked")})
