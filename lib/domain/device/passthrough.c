@@ -99,8 +99,8 @@ int domain_passthrough_set(struct hardware *hardware, const char *names, char *r
 		if (!passthrough_fill(last, name))
 			return edit_refuse(ret_why, why_size,
 					   "'%.64s' does not name a host device: write it in lower "
-					   "case, like pci 0000:81:00.0, usb 046d:c52b or mdev UUID",
-					   name);
+					   "case, like pci 0000:81:00.0, usb 046d:c52b or "
+					   "mdev UUID", name);
 		if (dom_attr_is(last, "type", "usb") && passthrough_lacks_usb(hardware))
 			return edit_refuse(ret_why, why_size,
 					   "the VM has no USB controller for %s: add one with "

@@ -106,11 +106,15 @@ function form(bound: Bound<Values>) {
           <Check label="TPM" {...bind("tpm")} />
         </Fields>
       </Folded>
-<Folded title="Host devices">
-<Lines label="Passthrough devices" example={"pci 0000:81:00.0\nusb 046d:c52b"}
-help="One per line. A PCI device must be bound to vfio-pci on each node that may run the VM."
-value={spec.host_devices.join("\n")} onChange={text => bind("host_devices").onChange(text.split("\n"))} />
-</Folded>
+      <Folded title="Host devices">
+        <Lines
+          label="Passthrough devices"
+          example={"pci 0000:81:00.0\nusb 046d:c52b"}
+          help="One per line. A PCI device must be bound to vfio-pci on each node that may run the VM."
+          value={spec.host_devices.join("\n")}
+          onChange={text => bind("host_devices").onChange(text.split("\n"))}
+        />
+      </Folded>
       <Folded title="Cloud-init">
         <CloudInitFields value={spec.cloud_init} onChange={next => bind("cloud_init").onChange(next ?? null)} />
       </Folded>

@@ -42,7 +42,9 @@ function SpaceUsed({ vm }: { vm: BriefVm }) {
   const each = (vm.volumes ?? []).map(name => ["volume", "content", "--", name]);
   const { data, error } = useDetail<VolumeContent[]>({ each }, { stamp: every(300) });
   if (error || data?.some(content => !content.complete)) return <span title={error}>unknown</span>;
-  const disks = data?.flatMap(({ files }) => files.filter(file => file.kind === "disk" && file.used_by.includes(vm.name)));
+  const disks = data?.flatMap(({ files }) =>
+    files.filter(file => file.kind === "disk" && file.used_by.includes(vm.name)),
+  );
   return disks?.length ? bytes(sum(disks, file => file.allocated_bytes ?? file.bytes)) : "";
 }
 
