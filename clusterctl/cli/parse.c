@@ -398,7 +398,11 @@ static int check_secret(struct parser *p, const char *word)
 
 	if (!equals || !secret_name(word, (size_t)(equals - word)))
 		return 0;
-	parser_complain(p, "%.*s=: %s\n", (int)(equals - word), word, secret_advice);
+	parser_complain(p, "%.*s=: %s\n", (int)(equals - word), word,
+			memchr(word, '?', (size_t)(equals - word))
+				? "every user of this machine could read the secret in this URL: "
+				  "use a URL without one"
+				: secret_advice);
 	return -EINVAL;
 }
 

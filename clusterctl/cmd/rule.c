@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/spelling.h"
+#include "base/text.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/cmdtable/commands.h"
@@ -199,14 +200,32 @@ static void rule_edit_vm(const struct cli_call *call, const json_t *vm, json_t *
 /* Returns the verdict of one change for all VMs, or NULL with an error. */
 static json_t *rule_send(struct ctl *ctl, json_t *edits, struct ctl_error *ret_error)
 {
-	json_t *request = json_incref(json_array_get(edits, 0)), *verdict = NULL;
+	json_t *request = json_copy(json_array_get(edits, 0)), *verdict = NULL;
+	json_auto_t *others = json_copy(edits);
 
 	if (!request)
 		return json_pack("{s:i,s:i}", "op", 0, "record", 0);
-	json_array_remove(edits, 0);
-	json_object_update_new(request, json_pack("{s:s,s:O}", "do", "vm-apply", "others", edits));
+	json_array_remove(others, 0);
+	json_object_update_new(request, json_pack("{s:s,s:O}", "do", "vm-apply", "others", others));
 	ctl_change(ctl, change_or_plan(ctl, request), &verdict, ret_error);
 	return verdict;
+}
+
+/* People forget the label, or expect the command to add to the members. */
+static void rule_warn(const struct cli_call *call, const json_t *edits)
+{
+	const char *kind = cli_word(call, 0), *label = cli_word(call, 1);
+	const json_t *edit;
+	size_t i;
+
+	json_array_foreach(edits, i, edit)
+		if (!text_list_has(field_text(json_object_get(edit, "set"), kind), label))
+			ctl_say("Warning: %s %s the rule, because it is not listed",
+				field_text(edit, "name"),
+				cli_has(call, "plan") ? "would leave" : "leaves");
+	if (call->words_n == 3)
+		ctl_say("Warning: the rule with the label '%s' has no effect while %s is its only "
+			"VM", label, cli_word(call, 2));
 }
 
 int cmd_rule_set(struct ctl *ctl, const struct cli_call *call)
@@ -231,6 +250,8 @@ int cmd_rule_set(struct ctl *ctl, const struct cli_call *call)
 	verdict = rule_send(ctl, edits, &error);
 	if (!verdict)
 		return ctl_fail(ctl, &error);
+	if (!removes)
+		rule_warn(call, edits);
 	json_object_del(verdict, "message");
 	json_object_del(verdict, "args");
 	json_object_set_new(verdict, "changed", json_boolean(changes));

@@ -68,8 +68,9 @@ static bool is_unused(struct ctl *ctl, const json_t *volumes, const char *path, 
 	names = content_users_of(&users, path);
 	if (json_array_size(names))
 		return CTL_REFUSE(ret_error, "wrong-state",
-				  "%s is still used by %s, so it cannot be deleted", path,
-				  json_string_value(json_array_get(names, 0)));
+				  "%s is still used by %s%s, so it cannot be deleted", path,
+				  json_string_value(json_array_get(names, 0)),
+				  json_array_size(names) > 1 ? " and others" : "");
 	if (ret_vms)
 		*ret_vms = json_incref(users.vms);
 	return !present_disk_is_open(path) || CTL_REFUSE(ret_error, "busy",

@@ -210,6 +210,9 @@ static bool disk_edit(struct spec_plan *plan, const json_t *entry, const json_t 
 	if (spec_wanted(entry, present, "readonly"))
 		return CTL_REFUSE(ret_error, "invalid", "a spec cannot change whether disk %s is "
 				  "read-only: change that in the VM's definition", target);
+	if (*field_text(entry, "image"))
+		ctl_say("disk %s exists already, so it keeps its data, and the field image is "
+			"ignored", target);
 	return disk_edit_size(plan, entry, present, ret_error) &&
 	       disk_edit_limits(plan, target, entry, present, ret_error);
 }

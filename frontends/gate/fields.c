@@ -105,8 +105,9 @@ int gate_fields_check(struct call *call, const char *where, json_t *object,
 		const char *type = gate_field_type(fields, name);
 
 		if (!*type)
-			return call_fail(call, "bad-request",
-					 "the %s must not contain '%s'", where, name);
+			return call_fail(call, "bad-request", "the %s must not contain '%s'%s",
+					 where, name,
+					 strcmp(name, "spec") ? "" : ": use /v1/vms/NAME/spec");
 		if (check_value(call, name, type, value) < 0)
 			return -EINVAL;
 	}

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -34,6 +35,18 @@ static int read_size(struct call *call, uint64_t *ret)
 			 "space can be checked first: send a file, and not chunks");
 }
 
+/* The framing of a form would become part of the image. */
+static int refuse_form(struct call *call)
+{
+	static const char form[] = "multipart/";
+
+	if (strncasecmp(call_header(call, "content-type") ?: "", form, sizeof(form) - 1) != 0)
+		return 0;
+	call->status = 415;
+	return call_fail(call, "bad-request", "the body of an upload must be the file itself, and "
+			 "not a form: use curl -X POST -T FILE");
+}
+
 /* HTTP can refuse before the body or after it. The plan spares the client a useless transfer. */
 static bool plan_passes(struct call *call, struct resource_line *line)
 {
@@ -59,7 +72,7 @@ void gate_serve_upload(struct call *call)
 	uint64_t size = 0;
 	json_auto_t *args = NULL;
 
-	if (read_size(call, &size) < 0 || gate_line_make(call, &line) < 0)
+	if (refuse_form(call) < 0 || read_size(call, &size) < 0 || gate_line_make(call, &line) < 0)
 		return;
 	json_array_append_new(line.options, json_sprintf("--size=%lld", (json_int_t)size));
 	json_array_append_new(line.words, json_string("-"));

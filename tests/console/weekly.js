@@ -177,7 +177,7 @@ await steps({
     await ui.confirm("Save");
     assert.deepEqual(spec("again").host_devices, ["usb 046d:c52b"]);
     await ui.go("vms?columns=disk-space");
-    await ui.sees(/\d [KM]iB/, ui.row("again"));
+    await ui.sees(/\d [KMG]iB/, ui.row("again"));
   },
 
   async "a drain that may shut VMs down is planned again"() {

@@ -175,6 +175,7 @@ class Storage(ResourceTest):
         self.expect(401, f"POST {UPLOAD}b.iso", key="", Content_Length="9")
         self.expect(422, f"POST {UPLOAD}../b.iso", Content_Length="9")
         self.expect(409, f"POST {UPLOAD}b.iso", Content_Length=str(1 << 50))
+        self.expect(415, f"POST {UPLOAD}b.iso", Content_Length="9", Content_Type="multipart/form-data; boundary=x")
         self.expect(411, f"POST {UPLOAD}b.iso", Transfer_Encoding="chunked")
         self.delete(path)
 

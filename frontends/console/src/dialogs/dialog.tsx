@@ -102,7 +102,7 @@ function Forecast({ effect, planned, danger }: Foreseen & { danger?: boolean }) 
   if (planned && isRefused(planned)) return <Failure ran={planned} />;
   if (!effect && !planned) return null;
   // This answer adds nothing to the sentence of the page, and the heading says who has checked it.
-  const onlyAgrees = effect && planned && sentences(planned) === "the cluster would accept this";
+  const onlyAgrees = effect && planned && /^(\S+:\s|the cluster would accept this\s*)+$/.test(sentences(planned));
   return (
     <>
       <div className="row">

@@ -162,7 +162,12 @@ export function Outcome({ ran, tone, withDocument }: { ran: Ran; tone: Tone; wit
 /** The body of a note about a success. The steps and the advice for a shell are in its log. */
 export function Summary({ ran }: { ran: Ran }) {
   const { warnings, others } = linesOf(ran);
-  const last = others.filter(line => !line.includes("clusterctl ")).slice(-2);
+  const results = resultsOf(ran).length;
+  // The last lines of a command for several VMs would make the others look skipped.
+  const last =
+    results > 1
+      ? [`The log has all ${results} results.`]
+      : others.filter(line => !line.includes("clusterctl ")).slice(-2);
   return (
     <>
       {warnings.length > 0 && (

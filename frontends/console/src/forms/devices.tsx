@@ -179,7 +179,12 @@ export function CloudInitFields({ value, onChange }: Bound<CloudInit | null | un
     <Fields>
       <Text label="User" example="the image's default" {...bind("user")} />
       <Text label="Host name" example="the VM's name" {...bind("hostname")} />
-      <Lines label="SSH public keys" example="One key per line" {...list("ssh_keys", "\n")} />
+      <Lines
+        label="SSH public keys"
+        example="One key per line"
+        help="A cloud image has no password. To set one, use your own user-data in place of the user and the keys."
+        {...list("ssh_keys", "\n")}
+      />
       <Text label="IP address" example="by DHCP" help="With its prefix, such as 192.0.2.10/24" {...bind("ip")} />
       <Text label="Gateway" {...bind("gateway")} />
       <Text label="DNS servers" help="Separated by commas" {...list("dns", ",")} />

@@ -173,15 +173,20 @@ function openPolicy(given?: BriefVm[]): void {
         setsKeep && `backup_keep=${keep}`,
         store && `backup_to=${store}`,
       ]);
+      const warning = setsKeep && retentionWarning(vms, keep);
       const effect = joined(
         [
-          `${some(namesOf(vms))} would be backed up${store && ` to ${store}`}: ${scheduleText(schedule).toLowerCase()}.`,
+          `${some(namesOf(vms))} would be backed up${store && ` to ${store}`}: ${scheduleText(schedule)}.`,
           setsKeep && `Each VM would keep these restore points: ${keepText(keep)}.`,
-          setsKeep && retentionWarning(vms, keep),
+          warning,
         ],
         " ",
       );
-      return { ...commandTask("vm set", [], [selection, ...pairs]), effect: async () => effect };
+      return {
+        ...commandTask("vm set", [], [selection, ...pairs]),
+        effect: async () => effect,
+        danger: Boolean(warning),
+      };
     },
   });
 }

@@ -105,7 +105,7 @@ function form(bound: Bound<Values>) {
         </>
       )}
       {source !== "iso" && (
-        <Folded title="Cloud-init: user, keys and address">
+        <Folded key={source} startsOpen={source === "image"} title="Cloud-init: user, keys and address">
           <CloudInitFields {...bind("cloud_init")} />
         </Folded>
       )}

@@ -20,6 +20,11 @@ const MOST_RECENT = 20;
 
 export const Notes = () => (
   <div className="notes" role="log" aria-label="Results">
+    {notes.value.length > 1 && (
+      <div className="row end">
+        <Buttons isQuiet of={[{ text: "Dismiss all", run: () => notes.set([]) }]} />
+      </div>
+    )}
     {useStore(notes).map(({ id, tone, title, body }) => (
       <Alert
         key={id}

@@ -100,8 +100,12 @@ export const Panel = ({ title, actions, children }: Partial<Titled>) => (
   </Card>
 );
 
-export function Folded({ title, children }: PropsWithChildren<{ title: string }>) {
-  const [isOpen, setOpen] = useState(false);
+export function Folded({
+  title,
+  startsOpen = false,
+  children,
+}: PropsWithChildren<{ title: string; startsOpen?: boolean }>) {
+  const [isOpen, setOpen] = useState(startsOpen);
   return (
     <ExpandableSection className="folded" toggleText={title} isExpanded={isOpen} onToggle={() => setOpen(!isOpen)}>
       {isOpen && <div className="stack">{children}</div>}

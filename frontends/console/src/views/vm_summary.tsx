@@ -79,7 +79,7 @@ export function VmSummary({ vm, whole }: { vm: BriefVm; whole: WholeVm }) {
           <Facts
             of={{
               Failover: failoverOf(whole),
-              "Power loss": powerLoss && <Folded title="not protected">{powerLoss}</Folded>,
+              "Power loss": powerLoss && <Folded title="no failover">{powerLoss}</Folded>,
               Priority: whole.priority,
               Rules: rulesOf(whole),
               Backups: scheduleText(whole.backup?.schedule),

@@ -95,6 +95,7 @@ done_ ctl rule set spread db child third
 done_ ctl rule set apart db typed child
 refused 1 'apart' ctl rule set together pair typed child
 equal "the rules" "apart:db:True:typed,child spread:db:False:child,third" "$(rules)"
+has "the plan" 'child would leave the rule.*third is its only VM' "$(ctl rule set spread db third --plan 2>&1 | tr '\n' ' ')"
 done_ ctl rule remove spread db
 refused 3 'there is no rule' ctl rule remove spread db
 
