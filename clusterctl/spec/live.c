@@ -133,6 +133,22 @@ static bool live_has_files(const struct spec_plan *plan, struct ctl_error *ret_e
 	return true;
 }
 
+/* The nodes look only for the host devices that a saved definition names. */
+static bool live_knows_devices(const struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const json_t *known = json_object_get(plan->before, "host_devices"), *device;
+	size_t i;
+
+	json_array_foreach(json_object_get(plan->after, "host_devices"), i, device)
+		if (!field_lists(known, json_string_value(device)))
+			return CTL_REFUSE(ret_error, "not-ready",
+					  "%s might not start again, because the nodes have not "
+					  "looked for %s yet: make the change without a restart, "
+					  "and restart the VM afterwards",
+					  plan->import.name, json_string_value(device));
+	return true;
+}
+
 static void live_decide_failed(struct spec_plan *plan)
 {
 	if (!field_is(plan->record, "phase", "failed"))
@@ -180,5 +196,5 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 	json_array_clear(plan->steps);
 	json_array_foreach(plan->changes, i, change)
 		json_object_set_new(change, "when", json_string("now"));
-	return live_has_files(plan, ret_error);
+	return live_has_files(plan, ret_error) && live_knows_devices(plan, ret_error);
 }

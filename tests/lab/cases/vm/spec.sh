@@ -105,6 +105,9 @@ changes_nothing 1 '81:00.0' '"host_devices": ["pci 0000:81:00.0"]' --restart
 mdev=4b20d080-1b54-4048-85b3-a6a62d165c01
 equal "the changes" host_devices:next-start "$(changes '"host_devices": ["pci 0000:81:00.0", "usb 046d:c52b", "mdev '$mdev'"]')"
 reads_back
+restart_is_refused() { ! apply '' --restart --plan; }
+until_true "the node reports that it lacks the devices" restart_is_refused
+changes_nothing 1 'has no' '' --restart
 done_ apply '"host_devices": ["usb 046d:c52b"]'
 equal "the devices" "usb 046d:c52b" "$(spec '",".join(d["spec"]["host_devices"])')"
 for name in child third; do
