@@ -370,9 +370,11 @@ static bool is_used(const json_t *lun)
 
 /*
  * The volume owner sees only its own use of a LUN. So before the content is given up, this checks
- * that no other node uses it. False after a sentence.
+ * that no other node uses it. With only_blank, a LUN with a signature is left for the owner to
+ * refuse. False after a sentence.
  */
-static bool check_unused(struct ctl *ctl, const char *wwid, struct ctl_error *ret_error)
+static bool check_unused(struct ctl *ctl, const char *wwid, bool only_blank,
+			 struct ctl_error *ret_error)
 {
 	json_t *nodes = NULL, *node, *lun;
 	bool ok = ctl_ask_list(ctl, ctl_request("devices"), &nodes, ret_error);
@@ -380,7 +382,8 @@ static bool check_unused(struct ctl *ctl, const char *wwid, struct ctl_error *re
 
 	json_array_foreach(nodes, i, node)
 		json_array_foreach(json_object_get(node, "luns"), k, lun) {
-			if (!ok || !wwid_same(field_text(lun, "wwid"), wwid) || !is_used(lun))
+			if (!ok || !wwid_same(field_text(lun, "wwid"), wwid) || !is_used(lun) ||
+			    (only_blank && !field_is(lun, "content", "empty")))
 				continue;
 			*ret_error = ctl_error_make(EXIT_FAILED, "busy",
 						    "%s is in use on %s: %s; release it first",
@@ -429,7 +432,8 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 	volume = json_pack("{s:s,s:s,s:s,s:s,s:s}", "name", change.name, "driver", driver, "target",
 			   path, field, from, "format", format);
 	if (!add_iscsi(call, volume, &error) || !add_nodes(ctl, call, volume, &error) ||
-	    (takes_lun && !check_unused(ctl, from, &error)) ||
+	    ((takes_lun || cli_has(call, "format")) &&
+	     !check_unused(ctl, from, !takes_lun, &error)) ||
 	    !secret_get(call, change.name, &secret, &error)) {
 		json_decref(volume);
 		return ctl_fail(ctl, &error);

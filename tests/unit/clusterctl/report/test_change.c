@@ -232,6 +232,12 @@ static void test_volume_add(void)
 		  .script = { SEEN },
 		  .exit = 1,
 		  .err = "naa.2 is in use on n1: mounted at /; release it first" },
+		{ .line = "volume add v --device naa.7 --format --no-wait",
+		  .script = { { "{\"do\":\"devices\"}",
+				{ OK("[{\"node_name\":\"n2\",\"luns\":[{\"wwid\":\"naa.7\","
+				     "\"content\":\"empty\",\"use\":\"held by dm-3\"}]}]") } } },
+		  .exit = 1,
+		  .err = "naa.7 is in use on n2: held by dm-3" },
 		{ .line = "volume add v --device naa.4 --format-anyway --no-wait",
 		  .script = { SEEN,
 			      { "{\"do\":\"command\",\"command\":{\"volume_add\":{\"volume\":{"
