@@ -4,7 +4,7 @@ import type { BriefVm, Disk, Reach, Snapshot, WholeVm } from "../api/vm";
 import { type FormDesign, type Input, MORE, command, primary, report } from "../dialogs/inputs";
 import { openDialog } from "../dialogs/stack";
 import { type Task, applyTask, commandTask, whyNoApply } from "../dialogs/task";
-import { volumeChoices, volumeInput } from "../forms/choices";
+import { fileVolumeInput, volumeChoices } from "../forms/choices";
 import { ImageField } from "../forms/image";
 import { addRule } from "../forms/rule";
 import { backupPolicy } from "../forms/schedule";
@@ -64,7 +64,7 @@ const clone = ({ name, is_template: isTemplate, runs }: BriefVm) =>
     after: showNew,
     inputs: [
       NEW_NAME,
-      volumeInput("That of its first disk"),
+      fileVolumeInput("Automatic"),
       {
         id: "--stopped",
         label: "Leave the clone off",

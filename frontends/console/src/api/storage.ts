@@ -51,7 +51,8 @@ export interface Lun {
   model: string;
   content: string;
   what: string;
-  nodes: { node_name: string }[];
+  no_reservations: boolean;
+  nodes: { node_name: string; use: string }[];
 }
 
 export interface RestorePoint {

@@ -12,6 +12,8 @@ import { type Maybe, count, joined, some, split } from "../lib/words";
 type Sentences = string | Maybe<string>[];
 type Effect = (args: string[], options: Options) => Sentences | Promise<Sentences>;
 
+const FEWER = "A lower retention can permanently delete backups.";
+
 const fences = () => ask<Fence[]>({ do: "fences" });
 const names = (records: { name: string }[]) => namesOf(records).join(", ");
 const lostNode = async (id: string) =>
@@ -40,6 +42,7 @@ function setVms([list, ...pairs]: string[]): Sentences {
   const keep = pairs.find(pair => pair.startsWith("backup_keep="))?.split("=")[1];
   return [
     `${some([...chosen])} would get ${pairs.join(", ")}.`,
+    keep !== undefined && /[=*?[]/.test(list) && FEWER,
     keep !== undefined &&
       retentionWarning(
         model.vms.filter(vm => chosen.has(vm.name)),
@@ -138,7 +141,10 @@ const validate: Effect = (_, options) => [
 async function set([name, value]: string[]): Promise<Sentences> {
   const old = named(await ask<Setting[]>({ do: "settings" }), name);
   const shown = (text: string) => (text === "" ? "empty" : `${text} ${(/^\d+$/.test(text) && old?.unit) || ""}`.trim());
-  return `${name} would change ${old ? `from ${shown(old.value)} ` : ""}to ${shown(value)}, on all nodes at once.`;
+  return [
+    `${name} would change ${old ? `from ${shown(old.value)} ` : ""}to ${shown(value)}, on all nodes at once.`,
+    name.endsWith(".keep") && old && keepsFewer(old.value, value) && FEWER,
+  ];
 }
 
 export const EFFECTS: Record<string, Effect | undefined> = {

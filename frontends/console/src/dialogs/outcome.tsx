@@ -32,7 +32,10 @@ export function sentences(ran: Ran): string {
     ...(one?.warnings ?? []),
   ]);
   const unsaid = texts.filter(text => typeof text === "string" && !ran.said.includes(text));
-  return joined([...unsaid, ran.said.replace(/^clusterctl: /gm, "").trim()], "\n");
+  return joined([...unsaid, ran.said.replace(/^clusterctl: /gm, "").trim()], "\n").replaceAll(
+    "the answer would be: ",
+    "",
+  );
 }
 
 /** The lines of an answer, with the warnings apart. */

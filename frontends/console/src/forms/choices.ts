@@ -3,7 +3,7 @@
 import type { WholeNode } from "../api/cluster";
 import type { VolumeFile } from "../api/storage";
 import type { Input } from "../dialogs/inputs";
-import { vmVolumes } from "../lib/model";
+import { fileVolumes, vmVolumes } from "../lib/model";
 import { bytes, count, distinct, mib } from "../lib/words";
 import type { Choices } from "../ui/fields";
 
@@ -15,11 +15,13 @@ export const times = (...words: string[]): Choices =>
 export const volumeChoices = (volumes = vmVolumes()): Choices =>
   volumes.map(({ name, free_mib: free }) => [name, free ? `${name} (${mib(free)} free)` : name]);
 
-export const volumeInput = (usual: string): Input => ({
+export const volumeInput = (usual: string, volumes = vmVolumes()): Input => ({
   id: "--volume",
   label: "Volume",
-  choices: [["", usual], ...volumeChoices()],
+  choices: [["", usual], ...volumeChoices(volumes)],
 });
+
+export const fileVolumeInput = (usual: string): Input => volumeInput(usual, fileVolumes());
 
 export const fileChoices = (files: VolumeFile[] | undefined, kind: VolumeFile["kind"]): Choices =>
   (files ?? [])

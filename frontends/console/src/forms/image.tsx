@@ -5,7 +5,7 @@ import { openDialog } from "../dialogs/stack";
 import { type Task, commandTask } from "../dialogs/task";
 import { run } from "../lib/daemon";
 import { useImages } from "../lib/lists";
-import { vmVolumes } from "../lib/model";
+import { fileVolumes } from "../lib/model";
 import { upload } from "../lib/upload";
 import { commandLine, present } from "../lib/words";
 import { type Action, Buttons } from "../ui/actions";
@@ -23,8 +23,6 @@ interface Values {
   name: string;
   checksum: string;
 }
-
-const fileVolumes = () => vmVolumes().filter(volume => volume.driver !== "lvm");
 
 function form(bound: Bound<Values>) {
   const bind = binder(bound);

@@ -25,11 +25,11 @@ import { Amount, type Bound, Check, Choice, type Choices, Fields, Text, binder }
 import { ToggleGroup, ToggleGroupItem } from "../ui/patternfly";
 import { times, volumeChoices } from "./choices";
 
-const KINDS: Choices = [
-  ["never", "On demand only"],
+export const REGULAR_KINDS: Choices = [
   ["days", "At a time of day"],
   ["interval", "Every few hours"],
 ];
+const KINDS: Choices = [["never", "On demand only"], ...REGULAR_KINDS];
 
 export const withoutStore = (): string | false => !stores().length && "Add a backup store first.";
 

@@ -10,7 +10,7 @@ import { capital, label } from "../lib/words";
 import type { Action } from "../ui/actions";
 import { Hint } from "../ui/parts";
 import { volumeChoices } from "./choices";
-import { KeepFields, ScheduleFields } from "./schedule";
+import { KeepFields, REGULAR_KINDS, ScheduleFields } from "./schedule";
 
 /** "migration.bandwidth_mib_s" becomes "Migration bandwidth". */
 export const settingTitle = (name: string): string => label(name.replace(/(_mib)?(_m?s)?$/, "").replace(".", " "));
@@ -18,7 +18,8 @@ export const settingTitle = (name: string): string => label(name.replace(/(_mib)
 function inputOf({ name, unit, choices, default: usual }: Setting): Input {
   const input = { id: name, label: "Value", help: `Default: ${usual || "empty"} ${unit}` };
   if (choices?.length) return { ...input, choices };
-  if (name.endsWith(".schedule")) return { ...input, field: bound => <ScheduleFields {...bound} /> };
+  if (name.endsWith(".schedule"))
+    return { ...input, field: bound => <ScheduleFields kinds={REGULAR_KINDS} {...bound} /> };
   if (name.endsWith(".keep")) return { ...input, field: bound => <KeepFields {...bound} /> };
   if (name.endsWith(".store")) return { ...input, choices: [["", "The first one"], ...volumeChoices(stores())] };
   return /^\d+$/.test(usual) ? { ...input, type: "number", unit } : { ...input, offers: [usual] };

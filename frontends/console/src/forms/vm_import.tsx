@@ -7,7 +7,7 @@ import { ask } from "../lib/daemon";
 import { hosts, namesOf, status } from "../lib/model";
 import type { Action } from "../ui/actions";
 import type { Choices } from "../ui/fields";
-import { networksOf, volumeInput } from "./choices";
+import { fileVolumeInput, networksOf } from "./choices";
 import { SYSTEMS } from "./devices";
 
 const orAsBefore = (...choices: Choices): Choices => [["", "Automatic"], ...choices];
@@ -39,7 +39,7 @@ async function design(): Promise<FormDesign> {
   const place = `on ${status().node.name} or on a volume`;
   const bridges = namesOf(networksOf(await ask<WholeNode[]>({ do: "nodes" })).filter(one => one.kind === "bridge"));
   const network: Input = { id: "--network", label: "Network", choices: orAsBefore(...bridges) };
-  const volume = volumeInput("Automatic");
+  const volume = fileVolumeInput("Automatic");
   return {
     // The answer lists each change that the guest has undergone, so it stays.
     result: ran => <Outcome ran={ran} tone="good" />,
@@ -65,7 +65,7 @@ async function design(): Promise<FormDesign> {
         inputs: [
           { id: "file", label: "File", help: `The full path of the XML file ${place}`, isNeeded: true },
           NAME,
-          { ...volumeInput("Do not copy them"), id: "--copy-disks", label: "Copy the disks to" },
+          { ...fileVolumeInput("Do not copy them"), id: "--copy-disks", label: "Copy the disks to" },
           network,
           STOPPED,
           {

@@ -5,10 +5,10 @@ import { type FormDesign, type Input, MORE, type Way, YES_NO, command } from "..
 import { ask } from "../lib/daemon";
 import { ONCE, useDetail } from "../lib/detail";
 import { hosts, named, namesOf } from "../lib/model";
-import { joined, mib, some } from "../lib/words";
+import { joined, mib, present, some } from "../lib/words";
 import type { Action } from "../ui/actions";
 import { type Bound, Radios } from "../ui/fields";
-import { Empty, Hint, Loaded, Notice } from "../ui/parts";
+import { Badge, Empty, Hint, Loaded, Notice } from "../ui/parts";
 
 const PASSWORD: Input = {
   id: "password=",
@@ -19,12 +19,15 @@ const PASSWORD: Input = {
 };
 
 function LunField(bound: Bound<string>) {
-  const card = ({ wwid, size_mib: size, vendor, model, content, what, nodes }: Lun) => ({
+  const card = ({ wwid, size_mib: size, vendor, model, content, what, nodes, no_reservations: isUnfit }: Lun) => ({
     value: wwid,
     title: mib(size),
     about: (
       <div>
         {joined([`${vendor} ${model}`, what || content, `seen by ${some(nodes.map(node => node.node_name))}`], " · ")}
+        {isUnfit && <Badge tone="bad" text="no persistent reservations: it cannot be a volume" />}
+        {content !== "volume" &&
+          nodes.map(({ node_name: node, use }) => use && <Badge key={node} tone="warn" text={`${use} on ${node}`} />)}
         <Hint>{wwid}</Hint>
       </div>
     ),
@@ -50,8 +53,8 @@ function LunField(bound: Bound<string>) {
 function ways(use: string): Record<string, Way> {
   const name: Input = { id: "name", label: "Name", example: use === "vms" ? "data1" : "store", isNeeded: true };
   const way = (...inputs: Input[]) => ({ fixed: [`--for=${use}`], inputs: [name, ...inputs] });
-  const content: Input[] = [
-    {
+  const content = present<Input>([
+    use === "vms" && {
       id: "--driver",
       label: "Layout",
       choices: [
@@ -64,7 +67,7 @@ function ways(use: string): Record<string, Way> {
     { id: "--existing", label: "Keep the volume that is on the LUN", type: "check" },
     { id: "--nodes", label: "Only for these nodes", type: "picks", choices: namesOf(hosts()), group: MORE },
     { id: "--format-anyway", label: "Destroy any data on the LUN", type: "check", group: MORE },
-  ];
+  ]);
   return {
     "An NFS export": way({
       id: "nfs",
@@ -91,7 +94,7 @@ function ways(use: string): Record<string, Way> {
         help: "One portal per path, separated by commas",
       },
       { id: "--lun", label: "LUN number", type: "number", example: "0" },
-      { id: "--device", label: "WWID" },
+      { id: "--device", label: "WWID", help: "The array shows it as the NAA identifier of the LUN.", isNeeded: true },
       { id: "--user", label: "CHAP user" },
       PASSWORD,
       ...content,

@@ -58,9 +58,13 @@ export function showScreen(element: HTMLElement, name: string, tell: (connection
       wasConnected = true;
       tell({ rfb });
     });
-    rfb.addEventListener("credentialsrequired", () =>
-      rfb.sendCredentials({ password: prompt(`VNC password of ${name}`) ?? "" }),
-    );
+    rfb.addEventListener("credentialsrequired", () => {
+      const password = prompt(`VNC password of ${name}`);
+      if (password !== null) return rfb.sendCredentials({ password });
+      isOver = true;
+      rfb.disconnect();
+      tell({ problem: "This screen needs its VNC password. Open the console again to enter it." });
+    });
     rfb.addEventListener("disconnect", () => {
       current = undefined;
       if (isOver) return;

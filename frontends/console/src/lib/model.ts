@@ -46,6 +46,7 @@ export const nodeNames = (ids: number[]): string[] =>
   ids.flatMap(id => namesOf(model.nodes.filter(node => node.id === id)));
 export const hosts = (): BriefNode[] => model.nodes.filter(node => !node.witness);
 export const vmVolumes = (): BriefVolume[] => model.volumes.filter(volume => !volume.for_backups);
+export const fileVolumes = (): BriefVolume[] => vmVolumes().filter(volume => volume.driver !== "lvm");
 export const stores = (): BriefVolume[] => model.volumes.filter(volume => volume.for_backups);
 export const hasDied = (node: BriefNode): boolean => node.state === "lost" || (node.state === "off" && !node.drained);
 export const isOff = (vm: { state: string }): boolean => ["stopped", "failed", "saved"].includes(vm.state);

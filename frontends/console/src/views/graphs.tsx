@@ -7,7 +7,7 @@ import { timesOf, valuesAt } from "../lib/history";
 import { useIncidents, useOperations } from "../lib/lists";
 import { useParameter } from "../lib/route";
 import { bytes, mib } from "../lib/words";
-import { Loaded, Notice, Panel, Toggles } from "../ui/parts";
+import { Hint, Loaded, Notice, Panel, Toggles } from "../ui/parts";
 import { type Moment, Plot, type Scale } from "../ui/plot";
 import { incidentTitle } from "./incidents";
 import { operationTitle } from "./operations";
@@ -93,6 +93,9 @@ export function Graphs({ vm, nodes = [], title = "Load" }: Subject & { title?: s
             <Plot key={name} title={name} scale={scale} times={times} lines={linesOf(measures)} moments={marks} />
           ))}
         </div>
+        {rangeS > 86400 && (
+          <Hint>Migrations and backups are marked only while they are among the last 1,000 operations.</Hint>
+        )}
       </>
     );
   }
