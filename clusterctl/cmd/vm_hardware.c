@@ -421,8 +421,9 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 		return false;
 	guess_target(vm, target);
 	new_disks_place(disks, 0, wanted && text_valid_name(wanted, 8) ? wanted : target);
-	return cli_has(call, "plan") ? new_disks_fit(disks, ret_error)
-				     : new_disks_make(disks, ctl, ret_error);
+	if (!cli_has(call, "plan"))
+		return new_disks_make(disks, ctl, ret_error);
+	return new_disks_fit(disks, ret_error) && new_disks_plan_devices(disks, ctl, ret_error);
 }
 
 static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
@@ -439,7 +440,13 @@ static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
 
 	request = made ? disk_request(call, disks.disks[0].path, disks.disks[0].format) : NULL;
 	json_object_set_new(request, "thin", json_boolean(made && disks.disks[0].discards));
-	if (made && ctl_change(ctl, request, &verdict, &error)) {
+	if (made && disks.disks[0].is_device && cli_has(call, "plan")) {
+		json_decref(request);
+		verdict = json_pack("{s:i,s:i,s:s}", "op", 0, "record", 0, "text",
+				    "the volume has room for the disk; the VM is checked only once "
+				    "the logical volume exists");
+		exit = change_finish(ctl, verdict, &change);
+	} else if (made && ctl_change(ctl, request, &verdict, &error)) {
 		exit = change_finish(ctl, verdict, &change);
 		if (exit != EXIT_OK)
 			say_disk_stays(change.name, disks.disks[0].path, disks.disks[0].format);

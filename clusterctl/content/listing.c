@@ -80,9 +80,13 @@ static void list_devices(const json_t *volume, const struct content_users *users
 		const char *name = field_text(disk, "name");
 		off_t bytes = (off_t)volume_disk_bytes(volume, name);
 		const struct stat st = { .st_size = bytes, .st_blocks = bytes / 512 };
+		json_auto_t *file = content_describe(volume, name, &st, users);
 
-		if (!field_number(disk, "extends") && !field_is(disk, "state", "going"))
-			json_array_append_new(files, content_describe(volume, name, &st, users));
+		/* A disk that is still being made has no VM yet, but is no orphan. */
+		if (!field_number(disk, "extends") &&
+		    (field_is(disk, "state", "there") ||
+		     json_array_size(json_object_get(file, "used_by"))))
+			json_array_append(files, file);
 	}
 }
 

@@ -97,6 +97,8 @@ static const char *clone_volume_name(const struct clone *clone)
 	json_array_foreach(source_disks(clone), i, disk) {
 		const json_t *volume = volume_holding(clone, field_text(disk, "source"));
 
+		if (volume_disk_is_for(volume))
+			volume = volume_first_for_files(clone->import.volumes) ?: volume;
 		if (is_copied(disk) && volume)
 			return field_text(volume, "name");
 	}

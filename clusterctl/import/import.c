@@ -711,11 +711,14 @@ static bool choose_seed_volume(struct import *import, struct ctl_error *ret_erro
 		return false;
 	}
 	import->volume = domain_import_volume(foreign, &import->home);
+	if (!import->volume)
+		import->volume = json_string_value(
+			json_object_get(volume_first_for_files(import->volumes), "target"));
 	import->joins = true;
 	if (!import->volume)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-					    "--cloud-init stores its seed next to one of the VM's "
-					    "disks, but none of them is a file on a volume");
+					    "cloud-init stores its seed in a file: add a volume "
+					    "that can hold files");
 	return import->volume && import_choose_directory(import, ret_error);
 }
 

@@ -65,6 +65,41 @@ static json_t *request_change(const struct spec_run *run, bool is_plan)
 			 "behind", plan->leaves_behind, "plan", is_plan);
 }
 
+static void request_drop_steps(json_t *request, const char *target)
+{
+	json_t *steps = json_copy(json_object_get(request, "live"));
+
+	for (size_t i = json_array_size(steps); i-- > 0;)
+		if (field_is(json_array_get(steps, i), "device", target))
+			json_array_remove(steps, i);
+	if (steps)
+		json_object_set_new(request, "live", steps);
+}
+
+/* The cluster refuses a logical volume that it has not made yet, so a trial goes without those. */
+static void request_drop_unmade(const struct spec_plan *plan, json_t *request)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(buf_free) struct buf xml = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	if (!plan->disks.n || domain_edit_read(plan->import.xml, strlen(plan->import.xml),
+					       &hardware, why, sizeof(why)) < 0)
+		return;
+	for (size_t i = 0; i < plan->disks.n; i++) {
+		const json_t *disk = vm_spec_device(json_object_get(plan->essence, "disks"),
+						    "source", plan->disks.disks[i].path);
+		const char *target = field_text(disk, "target");
+
+		if (!plan->disks.disks[i].is_device)
+			continue;
+		domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK, target);
+		request_drop_steps(request, target);
+	}
+	domain_edit_write(hardware, &xml);
+	json_object_set_new(request, "xml", json_string(buf_str(&xml)));
+}
+
 static bool run_ask(struct spec_run *run, json_t *request, struct ctl_error *ret_error)
 {
 	json_decref(steal_ptr(run->verdict));
@@ -73,8 +108,11 @@ static bool run_ask(struct spec_run *run, json_t *request, struct ctl_error *ret
 
 static bool run_send(struct spec_run *run, bool is_plan, struct ctl_error *ret_error)
 {
-	if (!run_ask(run, (run->plan->record ? request_change : request_add)(run, is_plan),
-		     ret_error))
+	json_t *request = (run->plan->record ? request_change : request_add)(run, is_plan);
+
+	if (is_plan)
+		request_drop_unmade(run->plan, request);
+	if (!run_ask(run, request, ret_error))
 		return false;
 	if (is_plan == run->is_plan)
 		change_warn(run->verdict);
@@ -228,7 +266,8 @@ static bool run_change(struct spec_run *run, struct ctl_error *ret_error)
 	const struct spec_plan *plan = run->plan;
 	bool is_whole;
 
-	if (!run_send(run, true, ret_error) || (plan->record && !run_grow(run, true, ret_error)))
+	if (!new_disks_plan_devices(&plan->disks, run->ctl, ret_error) ||
+	    !run_send(run, true, ret_error) || (plan->record && !run_grow(run, true, ret_error)))
 		return false;
 	if (run->is_plan ? plan->clone && !clone_copy(plan->clone, ret_error)
 			 : !run_commit(run, ret_error))

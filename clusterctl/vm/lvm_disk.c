@@ -19,6 +19,17 @@ bool volume_disk_is_for(const json_t *volume)
 	return field_is(volume, "driver", "lvm");
 }
 
+const json_t *volume_first_for_files(const json_t *volumes)
+{
+	const json_t *volume;
+	size_t i;
+
+	json_array_foreach (volumes, i, volume)
+		if (!volume_disk_is_for(volume) && !field_true(volume, "for_backups"))
+			return volume;
+	return NULL;
+}
+
 const char *volume_disk_name(const json_t *volumes, const char *path, const json_t **ret_volume)
 {
 	const json_t *volume;
@@ -54,12 +65,13 @@ bool volume_disk_exists(const json_t *volume, const char *name)
 }
 
 static bool lvm_volume_set(struct ctl *ctl, const char *volume, const char *key, const char *value,
-			   struct ctl_error *ret_error)
+			   bool plan, struct ctl_error *ret_error)
 {
 	json_t *verdict = NULL;
 	bool ok = ctl_change(ctl,
-			     json_pack("{s:s,s:{s:o}}", "do", "command", "command", "volume_set",
-				       volume_setting(volume, key, value)),
+			     json_pack("{s:s,s:{s:o},s:o*}", "do", "command", "command",
+				       "volume_set", volume_setting(volume, key, value), "plan",
+				       plan ? json_true() : NULL),
 			     &verdict, ret_error);
 
 	json_decref(verdict);
@@ -123,13 +135,19 @@ static bool lvm_disk_await(struct ctl *ctl, const char *volume, const char *name
 	}
 }
 
-bool volume_disk_make(struct ctl *ctl, const char *volume, const char *name, uint64_t bytes,
-		      struct ctl_error *ret_error)
+bool volume_disk_request(struct ctl *ctl, const char *volume, const char *name, uint64_t bytes,
+			 bool plan, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *value =
 		mem_printf("%s:%" PRIu64, name, bytes / MIB + (bytes % MIB != 0));
 
-	return lvm_volume_set(ctl, volume, "disk", value, ret_error) &&
+	return lvm_volume_set(ctl, volume, "disk", value, plan, ret_error);
+}
+
+bool volume_disk_make(struct ctl *ctl, const char *volume, const char *name, uint64_t bytes,
+		      struct ctl_error *ret_error)
+{
+	return volume_disk_request(ctl, volume, name, bytes, false, ret_error) &&
 	       lvm_disk_await(ctl, volume, name, ret_error);
 }
 
@@ -212,5 +230,5 @@ bool volume_disk_extend(struct ctl *ctl, const json_t *volume, const char *name,
 bool volume_disk_drop(struct ctl *ctl, const char *volume, const char *name,
 		      struct ctl_error *ret_error)
 {
-	return lvm_volume_set(ctl, volume, "drop", name, ret_error);
+	return lvm_volume_set(ctl, volume, "drop", name, false, ret_error);
 }

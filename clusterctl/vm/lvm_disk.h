@@ -10,6 +10,8 @@
 
 /* Whether the volume, as the daemon lists it, is of that kind. */
 bool volume_disk_is_for(const json_t *volume);
+/* Returns the volume that takes the files of a VM whose disks are logical volumes, or NULL. */
+const json_t *volume_first_for_files(const json_t *volumes);
 
 /* VM/FILE of a path that lies on such a volume, which goes to ret_volume; NULL: it does not. */
 const char *volume_disk_name(const json_t *volumes, const char *path, const json_t **ret_volume);
@@ -35,5 +37,9 @@ bool volume_disk_extend(struct ctl *ctl, const json_t *volume, const char *name,
 /* Asks for it to be removed; this goes on by itself. */
 bool volume_disk_drop(struct ctl *ctl, const char *volume, const char *name,
 		      struct ctl_error *ret_error);
+
+/* Asks for a new disk without waiting for it; with plan, only whether the cluster would agree. */
+bool volume_disk_request(struct ctl *ctl, const char *volume, const char *name, uint64_t bytes,
+			 bool plan, struct ctl_error *ret_error);
 
 #endif

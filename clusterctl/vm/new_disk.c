@@ -296,18 +296,14 @@ void new_disks_place(struct new_disks *disks, size_t i, const char *target)
 char *new_disks_free_place(const struct new_disks *disks, const json_t *volumes, const char *stem,
 			   const char *end)
 {
-	const json_t *volume;
-	size_t i;
+	const json_t *volume = volume_first_for_files(volumes);
 
-	for (i = 0; i < disks->n; i++)
+	for (size_t i = 0; i < disks->n; i++)
 		if (!disks->disks[i].is_device)
 			return disks->disks[i].is_there
 				       ? free_place_beside(disks, disks->disks[i].volume, stem, end)
 				       : free_place(disks, &disks->disks[i], stem, end);
-	json_array_foreach (volumes, i, volume)
-		if (!volume_disk_is_for(volume) && !field_true(volume, "for_backups"))
-			return free_place_beside(disks, volume, stem, end);
-	return NULL;
+	return volume ? free_place_beside(disks, volume, stem, end) : NULL;
 }
 
 /* ---- the image ---- */
@@ -469,6 +465,24 @@ bool new_disks_fit(const struct new_disks *disks, struct ctl_error *ret_error)
 static const char *disk_base_name(const struct new_disk *disk)
 {
 	return disk->path + strlen(disk_volume_path(disk)) + 1;
+}
+
+bool new_disks_plan_devices(const struct new_disks *disks, struct ctl *ctl,
+			    struct ctl_error *ret_error)
+{
+	for (size_t i = 0; i < disks->n; i++) {
+		const struct new_disk *disk = &disks->disks[i];
+		uint64_t bytes = 0;
+
+		if (!disk->is_device || !is_first_of_volume(disks, i))
+			continue;
+		for (size_t k = i; k < disks->n; k++)
+			bytes += disks->disks[k].volume == disk->volume ? disks->disks[k].bytes : 0;
+		if (!volume_disk_request(ctl, field_text(disk->volume, "name"),
+					 disk_base_name(disk), bytes, true, ret_error))
+			return false;
+	}
+	return true;
 }
 
 static bool disk_request_device(struct new_disks *disks, struct new_disk *disk,

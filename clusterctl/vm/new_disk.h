@@ -63,6 +63,9 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 
 /* Whether their volumes with files are mounted here, and have room for them now. */
 bool new_disks_fit(const struct new_disks *disks, struct ctl_error *ret_error);
+/* Asks the cluster whether the logical volumes would fit. They must have been placed. */
+bool new_disks_plan_devices(const struct new_disks *disks, struct ctl *ctl,
+			    struct ctl_error *ret_error);
 /* Keeps the disks out of directories that other VMs use (vm_directory.h). */
 bool new_disks_choose_directories(struct new_disks *disks, struct ctl *ctl,
 				  struct ctl_error *ret_error);
