@@ -93,6 +93,9 @@ void __wrap_apply_command(struct state *state, const Wire__Command *command, uin
 {
 	if (test.looking && command)
 		note(COMMAND + command->body_case);
+	if (test.looking && command && command->also)
+		note(COMMAND + protobuf_c_message_descriptor_get_field_by_name(
+				       &wire__command__descriptor, "also")->id);
 	__real_apply_command(state, command, index, epoch, update, ret_verdict, ret_request);
 }
 
@@ -492,9 +495,6 @@ static void tell_story(void)
 	    "{'memory_mib': 600, 'vcpus': 1, 'virt_type': 'qemu', 'digest': 3}, "
 	    "'how': {'kind': 'disk', 'device': 'vdb', 'xml': '<disk/>'}, 'text': 'has vdb'}}");
 	pass(3000);
-	ask("{'vm_set': {'name': 'aa', 'changes': [{'key': 'tags', 'value': 'shop'}]}, 'also': "
-	    "{'settings': [{'set': {'name': 'bb', 'changes': [{'key': 'tags', 'value': "
-	    "'shop'}]}}]}}");
 	ask("{'vm_move': {'name': 'aa', 'to': 3, 'how': 'live'}}");
 	pass(5000);
 	world_save_slowly(test.world, true);
@@ -601,6 +601,8 @@ static void tell_story(void)
 	world_start_node(test.world, 2);
 	pass(30000);
 	cancel_and_lose_job();
+	ask("{'vm_set': {'name': 'aa'}, 'also': {'settings': [{'set': {'name': 'aa', "
+	    "'changes': [{'key': 'tags', 'value': 'shop'}]}}]}}");
 	ask("{'balance_pause': {'for_s': 60, 'reason': 'a closing'}}");
 	ask("{'node_resume': {'name': 'n2'}}");
 	ask("{'balance_step': {'what': 'has-share', 'node': 2}}");

@@ -82,10 +82,12 @@ static void check_kind(const char *agent, const struct fuzz_in *metadata)
 {
 	const char *text = metadata->size ? (const char *)metadata->data : "";
 	_cleanup_(freep) char *params = fence_metadata_params(text, metadata->size);
+	_cleanup_(freep) char *form = fence_metadata_form(text, metadata->size);
 	_cleanup_(freep) char *why = NULL, *why_again = NULL;
 	enum fence_kind kind = fence_metadata_kind(agent, text, metadata->size, &why);
 
 	check_params(params);
+	fuzz_must(kind != FENCE_KIND_POWER || (form && *form), "a power agent has no form");
 	fuzz_must((kind == FENCE_KIND_POWER) == !why, "a reason is there when it is not needed");
 	if (why)
 		fuzz_sentence(why, WHY_MAX, "why an agent is not taken");
@@ -272,7 +274,7 @@ static void check_asked_kind(const Wire__FenceCall *call)
 	_cleanup_(freep) char *text = NULL;
 
 	stage.power = false;
-	if (fence_call_kind(call->agent, 1000, fence_metadata_form, &text) == FENCE_KIND_POWER)
+	if (fence_call_kind(call->agent, 1000, fence_metadata_params, &text) == FENCE_KIND_POWER)
 		check_params(text);
 	else if (fence_name_ok(call->agent))
 		fuzz_sentence(text, WIRE_TEXT_MAX, "why an agent is not taken");
