@@ -394,7 +394,7 @@ static void show_note_lines(struct table *table, const char *notes)
 	static const char separator[] = "\u2028";
 	const char *label = "notes";
 
-	for (const char *end; (end = strstr(notes, separator)); label = "") {
+	for (const char *end; (end = strstr(notes, separator)); label = " ") {
 		_cleanup_(freep) char *line = mem_printf("%.*s", (int)(end - notes), notes);
 
 		show_line(table, label, line);
