@@ -17,7 +17,7 @@
 
 struct clone;
 
-/* What a clone will be. All of it lives as long as the clone does. */
+/* A draft describes the future clone. Its members live as long as the clone does. */
 struct clone_draft {
 	const json_t *source;		/* the record of the source */
 	const char *xml;

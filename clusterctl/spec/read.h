@@ -6,12 +6,12 @@
 #include "clusterctl/client/session.h"
 #include "domain/edit.h"
 
-/* What a spec is read from. All of it is borrowed. */
+/* A spec is read from these records, all of which are borrowed. */
 struct spec_source {
 	const json_t *record;		/* of the VM; NULL gives the default settings */
 	const json_t *volumes, *nodes;
 	/*
-	 * What is known of files, by their paths: the bytes of a disk, the cloud_config_spec() of a
+	 * This object maps paths to their facts: the bytes of a disk, the cloud_config_spec() of a
 	 * seed, or a text that says why it cannot be read. Other files are read, and added.
 	 */
 	json_t *files;

@@ -245,7 +245,7 @@ static void run_settle_detached(const struct spec_run *run)
 
 /* ---------------------------------------------------------------- the whole */
 
-/* What follows the commit is repeatable: the same spec does what is still missing. */
+/* The steps after the commit are repeatable: the same spec does what is still missing. */
 static bool run_follow_up(struct spec_run *run, struct ctl_error *ret_error)
 {
 	const struct spec_plan *plan = run->plan;
