@@ -148,6 +148,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/client/wait_quorum.c \
 	%D%/client/wait_quorum.h \
 	%D%/cmd/backup.c \
+	%D%/cmd/backup_policy.c \
 	%D%/cmd/balance.c \
 	%D%/cmd/cluster.c \
 	%D%/cmd/cluster_backup.c \

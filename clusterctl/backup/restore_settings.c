@@ -56,9 +56,9 @@ json_t *restore_settings_choose(const json_t *settings, bool is_copy, bool is_fo
 	}
 	if (left.len)
 		ctl_say(is_copy ? "- these settings are not copied from the original VM:%s"
-				: "- its backups are off until you enable them with vm set, "
-				  "because the backup store is not a volume of this cluster; its "
-				  "settings were%s",
+				: "- it has no backup schedule of its own until you give it one "
+				  "with vm set, because the backup store is not a volume of this "
+				  "cluster; its settings were%s",
 			buf_str(&left));
 	return changes;
 }

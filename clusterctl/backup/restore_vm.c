@@ -425,7 +425,7 @@ static void say_replicas(const struct restore *restore)
 
 	json_array_foreach(restore->import.vms, i, item)
 		if (field_is(item, "uuid", restore->found.point->uuid)) {
-			settings_say_replicas(item, name);
+			settings_say_protection(item, name);
 			return;
 		}
 	json_object_foreach(restore->settings, key, item)

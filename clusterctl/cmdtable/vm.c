@@ -29,7 +29,7 @@ static const struct cli_key set_keys[] = {
 	{ "boot", "DEVICE,...", "boot order: disk, cdrom, network, or a device like vda" },
 	{ "tags", "TAG,...",
 	  "tags for selecting the VM; +TAG adds one, -TAG removes one", CLI_TAG },
-	{ "notes", "TEXT", "a one-line note for other administrators" },
+	{ "notes", "TEXT", "a note for other administrators" },
 	{ "backup", "WHEN|no", "backup schedule, like 02:00, 'sun 03:00' or 'every 4h'" },
 	{ "backup_to", "VOLUME", "backup store for the VM's backups", CLI_VOLUME },
 	{ "backup_keep", "COUNT,...", "how many backups to keep, like 7d,4w,6m" },

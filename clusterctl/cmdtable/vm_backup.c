@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of the commands clusterctl vm backup. */
+/* The table of the commands clusterctl vm backup and backup-policy. */
 #include "clusterctl/cmdtable/pages.h"
 
 #define FROM_DIRECTORY                                                                             \
@@ -210,6 +210,44 @@ static const struct cli_command commands[] = {
 			"in the backup stores and in vaults. A restore needs the passphrase, "
 			"except in this cluster. Earlier restore points are not changed.",
 		.example = "  clusterctl vm backup encrypt",
+	},
+	{
+		.words = "backup-policy list",
+		.role = ROLE_READER,
+		.run = cmd_backup_policy_list,
+		.brief = "list the backup schedules by tag",
+		.help = "Lists the backup policies, oldest first, with the number of VMs that "
+			"follow each.",
+		.example = "  clusterctl backup-policy list",
+	},
+	{
+		.words = "backup-policy set",
+		.args = { { "TAG", CLI_TEXT, CLI_ONE }, { "WHEN", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "keep", "COUNT,...", "how many backups to keep, like 3,7d,4w,6m" },
+			{ "store", "VOLUME", "the backup store", CLI_VOLUME },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_backup_policy_set,
+		.brief = "back up all VMs with a tag, also future ones",
+		.help = "Gives the schedule WHEN, like 02:00, 'sun 03:00' or 'every 4h', to each "
+			"VM that has TAG and no schedule of its own. The TAG '*' covers all other "
+			"VMs, except those with a tag whose WHEN is no. An option that you omit "
+			"keeps its value, and an empty one restores the default.",
+		.example = "  clusterctl backup-policy set prod 02:00 --keep 3,7d,4w,6m\n"
+			   "  clusterctl backup-policy set '*' 'sun 03:00'\n"
+			   "  clusterctl backup-policy set scratch no",
+	},
+	{
+		.words = "backup-policy remove",
+		.args = { { "TAG", CLI_TEXT, CLI_ONE } },
+		.options = { ONLY_PLAN },
+		.flags = CLI_CHANGES,
+		.run = cmd_backup_policy_remove,
+		.brief = "remove the backup schedule of a tag",
+		.help = "Removes a backup policy. The restore points of its VMs are kept.",
+		.example = "  clusterctl backup-policy remove prod",
 	},
 };
 

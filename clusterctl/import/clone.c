@@ -600,7 +600,7 @@ static void clone_say_lost_settings(const struct clone *clone)
 	}
 	if (lost.len)
 		ctl_say("These settings are not copied from the source:%s", buf_str(&lost));
-	settings_say_replicas(clone->source, import->name);
+	settings_say_protection(clone->source, import->name);
 }
 
 static bool clone_has_files(const struct clone *clone)

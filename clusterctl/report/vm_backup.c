@@ -96,6 +96,7 @@ void vm_backup_lines(struct table *table, const json_t *vm)
 	if (!json_is_object(backup))
 		return;
 	show_line(table, "backup", *schedule ? schedule : "no");
+	show_line(table, "backup policy", field_text(backup, "policy"));
 	show_line(table, "backup_to", field_text(backup, "store"));
 	show_line(table, "backup_keep", field_text(backup, "keep"));
 	if (*field_text(backup, "skip"))

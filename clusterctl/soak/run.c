@@ -60,8 +60,9 @@ static bool start_guest(struct soak *soak, const struct soak_machine *machine,
 
 	soak_guest_define(machine, &xml);
 	return ctl_change(soak->ctl,
-			  json_pack("{s:s,s:s,s:s,s:s,s:s}", "do", "vm-add", "xml", buf_str(&xml),
-				    "wanted", "stopped", "priority", "low", "notes",
+			  json_pack("{s:s,s:s,s:s,s:s,s:s,s:s}", "do", "vm-add", "xml",
+				    buf_str(&xml), "wanted", "stopped", "priority", "low", "tags",
+				    "soak-test", "notes",
 				    "a test guest; clusterctl validate guests stop removes it"),
 			  &verdict, ret_error) &&
 	       soak_command(soak->ctl, "vm_set",

@@ -82,7 +82,8 @@ static json_t *backup_read(const json_t *backup, const json_t *volumes)
 		keep = json_object();
 	for (size_t i = 0; keep && i < RETENTION_UNITS; i++)
 		json_object_set_new(keep, keep_units[i].name, json_integer(retention.counts[i]));
-	return json_pack("{s:s?,s:s?,s:o?,s:o}", "schedule", text_or(backup, "schedule", NULL),
+	return json_pack("{s:s?,s:s?,s:o?,s:o}", "schedule",
+			 *field_text(backup, "policy") ? NULL : text_or(backup, "schedule", NULL),
 			 "store", text_or(store, "name", NULL), "keep", keep,
 			 "skip", arguments_split(field_text(backup, "skip")));
 }

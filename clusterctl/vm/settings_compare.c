@@ -22,6 +22,17 @@ static const struct {
 	{ "on_guest_shutdown", NULL, "restart_on_shutdown" },
 };
 
+/* A record shows the values in effect, but a default or a policy is no setting of the VM. */
+static bool is_inherited(const json_t *backup, const char *key)
+{
+	/* A released daemon does not tell them apart. */
+	if (!json_object_get(backup, "policy"))
+		return false;
+	return (strcmp(key, "backup") == 0 && *field_text(backup, "policy")) ||
+	       (strcmp(key, "backup_to") == 0 && !field_number(backup, "own_store")) ||
+	       (strcmp(key, "backup_keep") == 0 && !*field_text(backup, "own_keep"));
+}
+
 const json_t *settings_field(const json_t *vm, const struct cli_key *key)
 {
 	static const char *const affixes[][2] = {
@@ -29,6 +40,8 @@ const json_t *settings_field(const json_t *vm, const struct cli_key *key)
 	};
 	const json_t *value = NULL;
 
+	if (is_inherited(json_object_get(vm, "backup"), key->name))
+		return NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(renamed); i++)
 		if (strcmp(renamed[i].key, key->name) == 0)
 			return json_object_get(
@@ -91,11 +104,15 @@ void settings_compare(const json_t *before, const json_t *after, const struct cl
 	}
 }
 
-void settings_say_replicas(const json_t *source, const char *name)
+void settings_say_protection(const json_t *source, const char *name)
 {
+	const char *tag = field_text(json_object_get(source, "backup"), "policy");
 	const json_t *replica;
 	size_t i;
 
+	if (*tag && strcmp(tag, "*") != 0)
+		ctl_say("The backup policy of %s covers %s only if you give it the tag %s.",
+			field_text(source, "name"), name, tag);
 	json_array_foreach(json_object_get(json_object_get(source, "site"), "replicas"), i, replica)
 		ctl_say("%s is replicated to %s, but %s is not: to replicate it, run clusterctl "
 			"replica add %s --to %s",

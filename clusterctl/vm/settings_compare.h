@@ -19,7 +19,7 @@ bool settings_call_sets(const struct cli_call *call, const char *key);
 void settings_compare(const json_t *before, const json_t *after, const struct cli_call *call,
 		      struct buf *out);
 
-/* Says that the copy of that name has none of the replicas of `source`. */
-void settings_say_replicas(const json_t *source, const char *name);
+/* Says that the copy of that name has neither the backup policy nor the replicas of `source`. */
+void settings_say_protection(const json_t *source, const char *name);
 
 #endif

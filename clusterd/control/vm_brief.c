@@ -10,6 +10,7 @@
 #include "clusterd/control/protection.h"
 #include "clusterd/control/view/guest.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/trouble/guest_facts.h"
 #include "clusterd/core/volume/volume.h"
 
@@ -78,9 +79,10 @@ static const struct view_field watched_fields[] = {
 	{ "volumes", TEXTS, "the volumes of its disks, without those of CDs", view_added },
 	{ "networks", TEXTS, "the bridges and networks of its cards, as `br0` or `br0/VLAN`",
 	  view_added },
-	{ "backup_schedule", TEXT, "its setting `backup`; `\"\"`: it is not set", view_added },
-	{ "backup_keep", TEXT, "its setting `backup_keep`; `\"\"`: it is not set", view_added },
-	{ "backup_store", TEXT, "its setting `backup_to`; `\"\"`: it is not set", view_added },
+	{ "backup_policy", TEXT, "the tag of its backup policy; `\"\"`: none", view_added },
+	{ "backup_schedule", TEXT, "its `backup`, or its policy's; `\"\"`: not set", view_added },
+	{ "backup_keep", TEXT, "its `backup_keep`, or its policy's; `\"\"`: not set", view_added },
+	{ "backup_store", TEXT, "its `backup_to`, or its policy's; `\"\"`: not set", view_added },
 	{ 0 },
 };
 const struct view_table view_vm_watched = { "Brief VM", &wire__vm__descriptor, watched_fields,
@@ -145,14 +147,14 @@ static void brief_add_lists(const struct view_source *source, const Wire__Vm *vm
 	json_object_set_new(json, "networks", networks);
 }
 
-static void brief_add_policy(const struct view_source *source, const Wire__VmBackup *backup,
-			     json_t *json)
+static void brief_add_policy(const struct view_source *source, const Wire__Vm *vm, json_t *json)
 {
 	const Wire__Volume *store =
-		state_get(source->state, WIRE__TABLE__TABLE_VOLUME, backup->store);
+		state_get(source->state, WIRE__TABLE__TABLE_VOLUME, backup_store_id(vm));
 
-	view_set_text(json, "backup_schedule", backup->schedule);
-	view_set_text(json, "backup_keep", backup->keep);
+	view_set_text(json, "backup_policy", backup_policy(vm) ? backup_policy(vm)->tag : "");
+	view_set_text(json, "backup_schedule", backup_schedule(vm));
+	view_set_text(json, "backup_keep", backup_keep(vm));
 	view_set_text(json, "backup_store", store ? store->name : "");
 }
 
@@ -177,7 +179,7 @@ json_t *vm_brief_of(const struct view_source *source, const Wire__Vm *vm, const 
 	view_set_bool(json, "runs", guest_runs(source, vm));
 	view_set_number(json, "started_ms", derived_vm_at_rest(vm) ? 0 : vm->booted_ms);
 	view_set_text(json, "os", brief_guest(source, vm)->os);
-	brief_add_policy(source, vm->backup ?: &(Wire__VmBackup)WIRE__VM_BACKUP__INIT, json);
+	brief_add_policy(source, vm, json);
 	brief_add_lists(source, vm, json);
 	return json;
 }

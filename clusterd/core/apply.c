@@ -104,6 +104,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_WENT_ALONE] = apply_went_alone,
 	[WIRE__COMMAND__BODY_WITNESS_SET] = apply_witness_set,
 	[WIRE__COMMAND__BODY_BACKUP_ENCRYPT] = apply_backup_encrypt,
+	[WIRE__COMMAND__BODY_BACKUP_POLICY_SET] = apply_backup_policy_set,
 	[WIRE__COMMAND__BODY_REKEY_BEGIN] = apply_rekey_begin,
 	[WIRE__COMMAND__BODY_REKEY_REPORT] = apply_rekey_report,
 	[WIRE__COMMAND__BODY_CERTIFICATE_REPORT] = apply_certificate_report,
@@ -566,6 +567,8 @@ static Wire__Verdict *verdict_of(const struct apply *apply)
 	wire_text_repair(text);
 	verdict.code = apply->code;
 	verdict.text = text;
+	if (apply->code == WIRE__VERDICT__CODE__OK)
+		verdict.warning = (char *)apply->warning;
 	verdict.op = apply->op;
 	verdict.id = apply->id;
 	return record_copy(&verdict.base);

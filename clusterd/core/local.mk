@@ -13,6 +13,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/backup/apply_cluster_backup.c \
 	%D%/backup/apply_job.c \
 	%D%/backup/apply_policy.c \
+	%D%/backup/apply_tag_policy.c \
 	%D%/backup/backup.c \
 	%D%/backup/backup.h \
 	%D%/backup/cluster_backup.c \
@@ -432,6 +433,8 @@ unit_tests += tests/unit/clusterd/core/backup/test_cluster_backup
 tests_unit_clusterd_core_backup_test_cluster_backup_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_jobs
 tests_unit_clusterd_core_backup_test_jobs_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/backup/test_policies
+tests_unit_clusterd_core_backup_test_policies_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_late_merge
 tests_unit_clusterd_core_backup_test_late_merge_LDADD = tests/trace/libtrace.a $(LDADD)
 EXTRA_DIST += tests/unit/clusterd/core/backup/store_world.h

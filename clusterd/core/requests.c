@@ -338,7 +338,7 @@ void requests_answer(struct core *core, const Wire__Command *command, const Wire
 	idmap_remove(&core->pendings, command->request);
 	answer = wire_dup(&verdict->base);
 	if (answer->code == WIRE__VERDICT__CODE__OK)
-		wire_set(&answer->warning, pending->warning);
+		admission_warn(answer, pending->warning);
 	update_answer(update, pending->tag, answer);
 	pending_free(pending);
 }

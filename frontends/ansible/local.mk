@@ -23,6 +23,7 @@ dist_collection_utils_DATA = %D%/plugins/module_utils/cluster.py %D%/plugins/mod
 collection_modulesdir = $(collectiondir)/plugins/modules
 dist_collection_modules_DATA = \
 	%D%/plugins/modules/api_key.py \
+	%D%/plugins/modules/backup_policy.py \
 	%D%/plugins/modules/channel.py \
 	%D%/plugins/modules/command.py \
 	%D%/plugins/modules/fence_device.py \

@@ -6,6 +6,7 @@
 
 #include "api/json_field.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 static char *text_of_scalar(const json_t *value)
 {
@@ -111,10 +112,16 @@ int gate_fields_check(struct call *call, const char *where, json_t *object,
 		if (check_value(call, name, type, value) < 0)
 			return -EINVAL;
 	}
-	for (; fields && fields->name; fields++)
+	for (; fields && fields->name; fields++) {
+		const char *word = json_string_value(json_object_get(object, fields->name));
+
 		if (fields->required && !json_object_get(object, fields->name))
 			return call_fail(call, "bad-request", "the %s must contain '%s'", where,
 					 fields->name);
+		if (word && fields->words && !text_list_has(fields->words, word))
+			return call_fail(call, "bad-request", "'%s' must be one of %s",
+					 fields->name, fields->words);
+	}
 	return 0;
 }
 

@@ -34,6 +34,7 @@ struct route_field {
 	enum field_use use;
 	const char *target; /* the option, or the field of a record; NULL: the same name */
 	bool required;
+	const char *words; /* the only values of a string, with commas; NULL: any */
 };
 
 /* The type of the field with that name; "" if there is none. */

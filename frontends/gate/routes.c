@@ -8,6 +8,7 @@
 	{ "limit", "integer", "the maximum number of records; default: all" },                     \
 	{ "offset", "integer", "the number of matching records to skip" }
 #define FILTER(name, type) { name, type, "only records with this `" name "`", AS_FILTER }
+#define ONE_OF(name, all) { name, "string", "one of " all, AS_FILTER, .words = (all) }
 #define WORD(name, help) { name, "string", help, AS_WORD, .required = true }
 #define FLAG(name, option, help) { name, "boolean", help, AS_OPTION, option }
 #define OPTION(name, help) { name, "string", help, AS_OPTION }
@@ -16,6 +17,7 @@
 #define NAME WORD("name", "its name")
 #define VM WORD("name", "the name of the VM")
 #define BACKED_UP WORD("name", "the name or the UUID of the VM, which may have been removed")
+#define POLICY_TAG WORD("tag", "the tag of its VMs, or `*` for all VMs")
 #define FREEZE                                                                                     \
 	{ "freeze", "boolean", "freeze the guest's file systems; default: true", AS_NEGATION,      \
 	  "no-freeze" }
@@ -92,7 +94,7 @@ const struct route gate_routes[] = {
 	/* ---- nodes ---- */
 	{ "GET", "/v1/nodes", "listNodes", gate_serve_list,
 	  "all nodes", "Node[]|BriefNode[]", .verb = "nodes",
-	  .query = FIELDS(BRIEF, FILTER("state", "string"), PAGE) },
+	  .query = FIELDS(BRIEF, ONE_OF("state", "new,up,daemon-down,left,lost,off"), PAGE) },
 	{ "GET", "/v1/nodes/{name}", "getNode", gate_serve_read,
 	  "a node", "Node", .verb = "node", .params = named },
 	{ "POST", "/v1/nodes/{name}/drain", "drainNode", gate_serve_change,
@@ -115,7 +117,8 @@ const struct route gate_routes[] = {
 			  { "tag", "string", "only those with this tag", AS_FILTER, "tags" },
 			  { "template", "boolean", "only templates, or only other VMs", AS_FILTER,
 			    "is_template" },
-			  FILTER("state", "string"), PAGE) },
+			  ONE_OF("state", "stopped,starting,running,paused,stopping,migrating,"
+					  "saving,saved,restoring,failed,unknown"), PAGE) },
 	{ "GET", "/v1/vms/{name}", "getVm", gate_serve_vm,
 	  "a VM's whole record; the ETag identifies its definition", "Vm", .verb = "vm",
 	  .params = named },
@@ -290,7 +293,8 @@ const struct route gate_routes[] = {
 	{ "GET", "/v1/rules", "listRules", gate_serve_list,
 	  "all placement rules", "Rule[]", .command = "rule list",
 	  .query = FIELDS({ "vm", "string", "only those with this VM", AS_FILTER, "vms" },
-			  FILTER("kind", "string"), FILTER("holds", "boolean"), PAGE) },
+			  ONE_OF("kind", "apart,spread,together,near"), FILTER("holds", "boolean"),
+			  PAGE) },
 	{ "GET", "/v1/rules/{kind}/{label}", "getRule", gate_serve_item,
 	  "a rule", "Rule", .command = "rule list",
 	  .params = FIELDS(FILTER("kind", "string"), FILTER("label", "string")) },
@@ -301,10 +305,27 @@ const struct route gate_routes[] = {
 	{ "DELETE", "/v1/rules/{kind}/{label}", "deleteRule", gate_serve_run,
 	  "remove a rule", "Change", .command = "rule remove", .params = rule, .query = planned },
 
+	/* ---- backup policies ---- */
+	{ "GET", "/v1/backup-policies", "listBackupPolicies", gate_serve_list,
+	  "all backup policies", "BackupPolicy[]", .command = "backup-policy list",
+	  .query = paged },
+	{ "GET", "/v1/backup-policies/{tag}", "getBackupPolicy", gate_serve_item,
+	  "a backup policy", "BackupPolicy", .command = "backup-policy list",
+	  .params = FIELDS(FILTER("tag", "string")) },
+	{ "PUT", "/v1/backup-policies/{tag}", "putBackupPolicy", gate_serve_run,
+	  "create or change a backup policy", "Change", .command = "backup-policy set",
+	  .params = FIELDS(POLICY_TAG), .query = planned,
+	  .body = FIELDS(WORD("schedule", "such as 02:00; no: its VMs are exempt from `*`"),
+			 OPTION("keep", "such as 3,7d,4w; omitted: unchanged"),
+			 OPTION("store", "the backup store; omitted: unchanged")) },
+	{ "DELETE", "/v1/backup-policies/{tag}", "deleteBackupPolicy", gate_serve_run,
+	  "remove a backup policy", "Change", .command = "backup-policy remove",
+	  .params = FIELDS(POLICY_TAG), .query = planned },
+
 	/* ---- notification channels ---- */
 	{ "GET", "/v1/channels", "listChannels", gate_serve_list,
 	  "all notification channels", "Channel[]", .verb = "channels",
-	  .query = FIELDS(FILTER("kind", "string"), PAGE) },
+	  .query = FIELDS(ONE_OF("kind", "mail,webhook,program,heartbeat"), PAGE) },
 	{ "POST", "/v1/channels", "createChannel", gate_serve_run,
 	  "add a channel", "Change", .command = "notify add", .query = planned,
 	  .created_by = "name",

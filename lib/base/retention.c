@@ -5,9 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buf.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+
+static const char letters[] = "hdwmy";
+
 int retention_parse(const char *text, struct retention *ret)
 {
-	static const char letters[] = "hdwmy";
 	struct retention retention = { { 0 } };
 	unsigned long sum = 0;
 
@@ -31,4 +36,26 @@ int retention_parse(const char *text, struct retention *ret)
 	} while (*text++);
 	*ret = retention;
 	return 0;
+}
+
+char *retention_widen(const char *before, const char *after)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+	struct retention old, next;
+	bool is_lower = false;
+
+	if (retention_parse(before, &old) < 0 || retention_parse(after, &next) < 0)
+		return NULL;
+	for (size_t i = 0; i < RETENTION_UNITS; i++) {
+		uint32_t count = old.counts[i] > next.counts[i] ? old.counts[i] : next.counts[i];
+
+		is_lower |= next.counts[i] < count;
+		if (count)
+			buf_printf(&text, "%s%u", text.len ? "," : "", count);
+		if (count && i != RETENTION_LAST)
+			buf_printf(&text, "%c", letters[i - RETENTION_HOURS]);
+	}
+	if (!is_lower)
+		return NULL;
+	return mem_strdup(retention_parse(buf_str(&text), &next) == 0 ? buf_str(&text) : before);
 }

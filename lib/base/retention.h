@@ -26,4 +26,10 @@ struct retention {
 /* -EINVAL, also for a count of 0 and a unit that comes twice; -ERANGE: too many together. */
 int retention_parse(const char *text, struct retention *ret);
 
+/*
+ * The retention that keeps all that either does, for free(); `before` if that would be too many.
+ * NULL: `after` already keeps all that `before` does.
+ */
+char *retention_widen(const char *before, const char *after);
+
 #endif

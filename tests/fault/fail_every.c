@@ -471,6 +471,8 @@ static void try_new_keys(void)
 {
 	_cleanup_(freep) char *report = NULL;
 
+	ask("{'backup_policy_set': {'tag': 'a', 'changes': [{'key': 'schedule', 'value': 'no'}]}}");
+	ask("{'backup_policy_set': {'tag': 'a', 'remove': true}}");
 	ask("{'backup_encrypt': {'key': 'abcd'}}");
 	ask("{'certificate_report': {'renewed': true}}");
 	ask("{'rekey_begin': {}}");

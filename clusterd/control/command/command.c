@@ -197,7 +197,7 @@ static const char *const bodies[] = {
 	"cluster_stop", "cluster_start", "validation_keep", "node_rehearse", "soak_step",
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 	"maintain_ask", "maintain_step", "job_state", "job_cancel", "balance_pause",
-	"backup_encrypt", "rekey_begin", "rekey_report", "certificate_report",
+	"backup_encrypt", "rekey_begin", "rekey_report", "certificate_report", "backup_policy_set",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */

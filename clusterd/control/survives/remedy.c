@@ -3,6 +3,7 @@
 #include "clusterd/control/survives/verdict.h"
 
 #include "clusterd/control/protection.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
@@ -117,7 +118,7 @@ static void remedy_vm(const struct survives_scene *scene, const struct failure *
 		buf_printf(command, "clusterctl vm set %s owners=all", vm->name);
 	else if (cause == LOSS_OWN)
 		buf_printf(command, "clusterctl why vm %s", vm->name);
-	else if (cause == LOSS_VOLUME && !(vm->backup && vm->backup->schedule[0]))
+	else if (cause == LOSS_VOLUME && !*backup_schedule(vm))
 		buf_printf(command, "clusterctl vm set %s backup=02:00", vm->name);
 }
 

@@ -61,7 +61,7 @@ static json_t *view_backup_keep(const struct view *view)
 /* Without a schedule, no point is expected. */
 static bool is_spoilt(const Wire__Vm *vm)
 {
-	return vm->backup && *vm->backup->spoilt && *vm->backup->schedule &&
+	return vm->backup && *vm->backup->spoilt && *backup_schedule(vm) &&
 	       site_state(vm) != SITE_STATE(AWAY);
 }
 
@@ -71,8 +71,23 @@ static json_t *view_backup_overdue(const struct view *view)
 			    backup_overdue_ms(view->whole->record, view->source->wall_ms));
 }
 
+static json_t *view_backup_schedule(const struct view *view)
+{
+	return view_text(backup_schedule(view->whole->record));
+}
+
+static json_t *view_backup_policy_tag(const struct view *view)
+{
+	const Wire__BackupPolicy *policy = backup_policy(view->whole->record);
+
+	return view_text(policy ? policy->tag : "");
+}
+
 static const struct view_field backup_fields[] = {
-	{ "schedule", TEXT, "the schedule (`backup`); `\"\"`: only on request" },
+	{ "schedule", TEXT, "the schedule (`backup`, or by a policy); `\"\"`: only on request",
+	  view_backup_schedule },
+	{ "policy", TEXT, "the tag of the policy that gives it this schedule; `\"\"`: none",
+	  view_backup_policy_tag },
 	{ "store", TEXT, "the volume that its next backup goes to (`backup_to`)",
 	  view_backup_store },
 	{ "keep", TEXT, "how many restore points are kept (`backup_keep`)", view_backup_keep },
@@ -92,6 +107,33 @@ static const struct view_field backup_fields[] = {
 };
 const struct view_table view_backup_table = { "Backups of a VM", &wire__vm_backup__descriptor,
 					      backup_fields };
+
+static json_t *view_policy_store(const struct view *view)
+{
+	const Wire__BackupPolicy *policy = view->record;
+	const Wire__Volume *store =
+		state_get(view->source->state, WIRE__TABLE__TABLE_VOLUME, policy->store);
+
+	return view_text(store ? store->name : "");
+}
+
+static json_t *view_policy_schedule(const struct view *view)
+{
+	const Wire__BackupPolicy *policy = view->record;
+
+	return view_text(*policy->schedule ? policy->schedule : "no");
+}
+
+static const struct view_field policy_fields[] = {
+	{ "tag", TEXT, "the tag of its VMs; `*`: all VMs whose tags have no policy" },
+	{ "schedule", TEXT, "when they are backed up; `no`: they are exempt from `*`",
+	  view_policy_schedule },
+	{ "store", TEXT, "the backup store; `\"\"`: the first one", view_policy_store },
+	{ "keep", TEXT, "how many restore points are kept; `\"\"`: the default" },
+	{ 0 },
+};
+const struct view_table view_backup_policy = { "Backup policy", &wire__backup_policy__descriptor,
+					       policy_fields };
 
 static const struct view_field keys_fields[] = {
 	{ "encrypts", BOOLEAN, "new restore points are encrypted with the last of the keys" },
@@ -121,14 +163,16 @@ static char *why_backups_fail(const struct state *state, const Wire__Vm *vm)
 /* NULL: nothing is known that keeps its schedule from working. */
 static char *obstacle_text(const struct state *state, const Wire__Vm *vm)
 {
+	enum { FEW_VMS = 256 };
+	bool are_few = state_count(state, WIRE__TABLE__TABLE_VM) <= FEW_VMS;
 	const Wire__VmBackup *backup = vm->backup;
 	_cleanup_(freep) char *why = NULL;
 
-	if (!backup || !*backup->schedule || backup->job || bare_vm_waits(vm) ||
+	if (!backup || !*backup_schedule(vm) || backup->job || bare_vm_waits(vm) ||
 	    site_state(vm) == SITE_STATE(AWAY))
 		return NULL;
 	/* A plan reads the definition, which is too slow for all VMs of a large cluster. */
-	if (backup->failures || !backup->last || has_too_many_snapshots(state, vm))
+	if (backup->failures || (!backup->last && are_few) || has_too_many_snapshots(state, vm))
 		why = why_backups_fail(state, vm);
 	if (why)
 		return mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why);
@@ -147,13 +191,13 @@ static char *partial_text(const struct state *state, const Wire__Vm *vm)
 
 	/* A backup by hand that lacks a disk leaves a remark. */
 	if (!vm->pending_restart || !vm->backup ||
-	    (!*vm->backup->schedule && !*vm->backup->text && !(vm->site && vm->site->n_replicas)))
+	    (!*backup_schedule(vm) && !*vm->backup->text && !(vm->site && vm->site->n_replicas)))
 		return NULL;
 	left = running_disks_next_left(vm, &at);
 	ejected = running_disks_absent(vm);
 	if (!left)
 		return ejected ? mem_printf(MSG_BACKUP_LACKS_EJECTED, vm->name, ejected) : NULL;
-	why = *vm->backup->schedule && !vm->backup->job ? why_backups_fail(state, vm) : NULL;
+	why = *backup_schedule(vm) && !vm->backup->job ? why_backups_fail(state, vm) : NULL;
 	return why ? mem_printf(MSG_BACKUP_IMPOSSIBLE, vm->name, why)
 		   : mem_printf(MSG_BACKUP_PARTIAL, vm->name, left->target, vm->name);
 }

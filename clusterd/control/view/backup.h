@@ -6,7 +6,7 @@
 
 #include "clusterd/control/view/view.h"
 
-extern const struct view_table view_backup_table, view_point_table;
+extern const struct view_table view_backup_table, view_backup_policy, view_point_table;
 
 /* Appends a sentence if the VM's backup is overdue, and one if the last has failed. */
 void view_backup_warn(const struct view_source *source, const Wire__Vm *vm, json_t *list);

@@ -182,6 +182,8 @@ static const struct view_field cluster_fields[] = {
 	  status_forced, &forced_table },
 	{ "backup_keys", OBJECT, "the encryption of VM backups; `null`: it was never enabled",
 	  .of = &view_backup_keys },
+	{ "backup_policies", OBJECTS, "the backup schedules by tag, oldest first",
+	  .of = &view_backup_policy },
 	{ "migration_network", TEXT, "the setting `migration.network`", status_migration_network },
 	{ 0 },
 };

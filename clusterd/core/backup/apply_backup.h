@@ -31,5 +31,12 @@ bool apply_store_may_add(struct apply *apply, const Wire__Volume *given);
 bool apply_store_release(struct apply *apply, const Wire__Volume *volume);
 /* Refuses hardware that writes to a store. */
 bool apply_stores_spared(struct apply *apply, const Wire__Essence *essence);
+/* The VM's schedule was `before`, and may be another one now. */
+void apply_backup_reschedule(struct apply *apply, Wire__Vm *vm, const char *before);
+
+/* apply_tag_policy.c: a new or changed VM takes the policy that fits it, before it is stored. */
+void apply_backup_follow_policy(struct apply *apply, Wire__Vm *vm);
+/* Refuses the removal of a volume that a policy needs. */
+bool apply_policies_spare_store(struct apply *apply, const Wire__Volume *volume);
 
 #endif

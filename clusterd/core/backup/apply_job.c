@@ -372,7 +372,7 @@ static void step_kept(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	done = mem_printf(job->draft->frozen ? MSG_BACKUP_DONE : MSG_BACKUP_DONE_UNFROZEN,
 			  store ? store->target : "", job->draft->point,
 			  text_format_bytes(size, job->draft->stored_bytes));
-	if (!job->for_replica || !*vm->backup->schedule)
+	if (!job->for_replica || !*backup_schedule(vm))
 		record_text(&vm->backup->spoilt, "");
 	/* Such a point is not frozen and gets no program, so it must hide no other failure. */
 	if (job->for_replica) {

@@ -15,12 +15,14 @@
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/apply_edit.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/lvm_disks.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
 #include "messages/backup.h"
 #include "messages/keys.h"
+#include "messages/retention.h"
 #include "wire/message.h"
 
 #define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
@@ -66,29 +68,37 @@ static void point_out_raw_disk(struct apply *apply, const Wire__Vm *vm)
 	}
 }
 
+void apply_backup_reschedule(struct apply *apply, Wire__Vm *vm, const char *before)
+{
+	/* A tool that sets the same again each hour must not put off a backup that is due. */
+	if (strcmp(before, backup_schedule(vm)) != 0) {
+		vm->backup->since_ms = apply->command->time_ms;
+		vm->backup->served_ms = 0;
+	}
+	if (!*backup_schedule(vm)) {
+		vm->backup->failures = 0;
+		record_text(&vm->backup->text, "");
+	}
+}
+
 bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value)
 {
 	const Wire__Volume *store = backup_store(apply->state, vm);
 	bool is_none = !*value || strcmp(value, "no") == 0;
+	_cleanup_(freep) char *before = mem_strdup(backup_schedule(vm));
 	struct schedule schedule;
-	Wire__VmBackup *backup;
 
 	if (!is_none && schedule_parse(value, &schedule) < 0)
 		return REFUSED(INVALID, MSG_BACKUP_SCHEDULE_INVALID, SCHEDULE_EVERY_MAX_DAYS,
 			       value);
 	if (!is_none && !store)
 		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
-	backup = apply_backup_record(vm);
-	/* A tool that sets the same again each hour must not put off a backup that is due. */
-	if (strcmp(backup->schedule, is_none ? "" : value) != 0) {
-		backup->since_ms = apply->command->time_ms;
-		backup->served_ms = 0;
-	}
-	record_text(&backup->schedule, is_none ? "" : value);
-	if (is_none) {
-		backup->failures = 0;
-		record_text(&backup->text, "");
-	} else {
+	record_text(&apply_backup_record(vm)->schedule, is_none ? "" : value);
+	apply_backup_reschedule(apply, vm, before);
+	if (is_none && backup_policy(vm) && !*apply->warning)
+		snprintf(apply->warning, sizeof(apply->warning), MSG_BACKUP_POLICY_STAYS, vm->name,
+			 backup_policy(vm)->tag);
+	if (!is_none) {
 		point_out_raw_disk(apply, vm);
 		warn_of_same_server(apply, vm, store);
 	}
@@ -109,11 +119,19 @@ bool apply_vm_set_backup_to(struct apply *apply, Wire__Vm *vm, const char *value
 
 bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *value)
 {
+	_cleanup_(freep) char *before = mem_strdup(backup_retention(apply->state, vm));
+	_cleanup_(freep) char *wider = NULL;
 	struct retention retention;
 
 	if (*value && retention_parse(value, &retention) < 0)
 		return REFUSED(INVALID, MSG_BACKUP_KEEP_INVALID, RETENTION_POINTS_MAX, value);
 	record_text(&apply_backup_record(vm)->keep, value);
+	/* The user does not see which retention takes the place of one that is cleared. */
+	if (!*value && vm->backup->last && apply_has(apply, FEATURE_BACKUP_POLICIES))
+		wider = retention_widen(before, backup_retention(apply->state, vm));
+	if (wider)
+		snprintf(apply->warning, sizeof(apply->warning), MSG_BACKUP_POLICY_LOWERS,
+			 vm->name);
 	return true;
 }
 
@@ -230,6 +248,8 @@ bool apply_store_release(struct apply *apply, const Wire__Volume *volume)
 {
 	const Wire__Vm *user = backup_store_user(apply->state, volume);
 
+	if (!apply_policies_spare_store(apply, volume))
+		return false;
 	if (user)
 		return REFUSED(BUSY, MSG_BACKUP_STORE_IN_USE, user->name, volume->name, user->name);
 	if (!apply_peers_spare_store(apply, volume))

@@ -40,9 +40,35 @@ const Wire__Volume *backup_store_by_id(const struct state *state, uint64_t id)
 	return NULL;
 }
 
+const Wire__BackupPolicy *backup_policy(const Wire__Vm *vm)
+{
+	return vm->backup ? vm->backup->policy : NULL;
+}
+
+const char *backup_schedule(const Wire__Vm *vm)
+{
+	if (vm->backup && *vm->backup->schedule)
+		return vm->backup->schedule;
+	return backup_policy(vm) ? backup_policy(vm)->schedule : "";
+}
+
+const char *backup_keep(const Wire__Vm *vm)
+{
+	if (vm->backup && *vm->backup->keep)
+		return vm->backup->keep;
+	return backup_policy(vm) ? backup_policy(vm)->keep : "";
+}
+
+uint64_t backup_store_id(const Wire__Vm *vm)
+{
+	if (vm->backup && vm->backup->store)
+		return vm->backup->store;
+	return backup_policy(vm) ? backup_policy(vm)->store : 0;
+}
+
 const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm)
 {
-	return backup_store_by_id(state, vm->backup ? vm->backup->store : 0);
+	return backup_store_by_id(state, backup_store_id(vm));
 }
 
 Wire__StoreRules *backup_store_rules(const struct state *state)
@@ -61,8 +87,8 @@ bool backup_skips(const Wire__Vm *vm, const Wire__Disk *disk)
 /* Without the count, a second backup by hand would remove the first one of that day. */
 const char *backup_retention(const struct state *state, const Wire__Vm *vm)
 {
-	if (*vm->backup->keep)
-		return vm->backup->keep;
+	if (*backup_keep(vm))
+		return backup_keep(vm);
 	return feature_level(state) >= FEATURE_KEEP_LAST ? "3," RETENTION_DEFAULT
 							 : RETENTION_DEFAULT;
 }
@@ -108,8 +134,7 @@ const Wire__Vm *backup_store_user(const struct state *state, const Wire__Volume 
 	     i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 		const Wire__BackupJob *job = backup_job(vm);
-		bool has_plans =
-			(vm->backup && *vm->backup->schedule) || (vm->site && vm->site->n_replicas);
+		bool has_plans = *backup_schedule(vm) || (vm->site && vm->site->n_replicas);
 
 		if ((job && job->store == store->id) ||
 		    (has_plans && backup_store(state, vm) == store))
@@ -226,7 +251,7 @@ uint64_t backup_due_ms(const Wire__Vm *vm, uint64_t wall_ms, int32_t utc_offset_
 	struct schedule schedule;
 
 	if (!backup || backup->job || bare_vm_waits(vm) || site_state(vm) == SITE_STATE(AWAY) ||
-	    schedule_parse(backup->schedule, &schedule) < 0)
+	    schedule_parse(backup_schedule(vm), &schedule) < 0)
 		return 0;
 	last_ms = schedule_last_ms(&schedule, now_ms, utc_offset_s);
 	/* At the end of summer time, a time of the day comes twice. */
@@ -247,7 +272,7 @@ uint64_t backup_overdue_ms(const Wire__Vm *vm, uint64_t wall_ms)
 	uint64_t good_ms;
 
 	if (!backup || site_state(vm) == SITE_STATE(AWAY) ||
-	    schedule_parse(backup->schedule, &schedule) < 0)
+	    schedule_parse(backup_schedule(vm), &schedule) < 0)
 		return 0;
 	good_ms = backup->good_ms ? backup->good_ms : backup->since_ms;
 	if (wall_ms <= good_ms + 2 * schedule_gap_ms(&schedule) ||

@@ -60,7 +60,14 @@ Wire__StoreRules *backup_store_rules(const struct state *state);
 /* Whether backup_skip leaves that disk out. */
 bool backup_skips(const Wire__Vm *vm, const Wire__Disk *disk);
 
-/* The setting backup_keep of a VM that has a record of backups, or its default. */
+enum { BACKUP_POLICIES_MAX = 64 };
+/* The policy that the VM follows; NULL: none. */
+const Wire__BackupPolicy *backup_policy(const Wire__Vm *vm);
+/* These return the VM's own setting, else that of its policy, else "" or 0. */
+const char *backup_schedule(const Wire__Vm *vm);
+const char *backup_keep(const Wire__Vm *vm);
+uint64_t backup_store_id(const Wire__Vm *vm);
+/* As backup_keep(), or the default. */
 const char *backup_retention(const struct state *state, const Wire__Vm *vm);
 /* Where the VM's next job writes. */
 const Wire__Volume *backup_store(const struct state *state, const Wire__Vm *vm);

@@ -140,9 +140,10 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "ready", vm->ready);
 	add_setting(order, "tags", vm->tags);
 	add_setting(order, "notes", vm->notes);
-	add_setting(order, "backup_to", store && vm->backup->store ? store->name : NULL);
-	add_setting(order, "backup", vm->backup->schedule);
-	add_setting(order, "backup_keep", vm->backup->keep);
+	/* The cluster that restores the VM may lack its policy. */
+	add_setting(order, "backup_to", store && backup_store_id(vm) ? store->name : NULL);
+	add_setting(order, "backup", backup_schedule(vm));
+	add_setting(order, "backup_keep", backup_keep(vm));
 	add_setting(order, "backup_skip", vm->backup->skip);
 }
 

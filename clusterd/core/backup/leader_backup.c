@@ -59,7 +59,7 @@ void leader_note_backup(struct core *core, uint64_t id)
 		idmap_put(&leader->replicated, id, leader);
 	else
 		idmap_remove(&leader->replicated, id);
-	if (vm && vm->backup && *vm->backup->schedule)
+	if (vm && *backup_schedule(vm))
 		idmap_put(&leader->scheduled, id, leader);
 	else
 		idmap_remove(&leader->scheduled, id);

@@ -460,6 +460,16 @@ static bool starts_failed_vm(const struct state *state, const Wire__Command *com
 	return vm && vm->phase == WIRE__VM__PHASE__FAILED;
 }
 
+void admission_warn(Wire__Verdict *verdict, const char *warning)
+{
+	_cleanup_(freep) char *both = NULL;
+
+	if (!warning)
+		return;
+	both = mem_printf("%s%s%s", warning, *verdict->warning ? "; " : "", verdict->warning);
+	wire_set(&verdict->warning, both);
+}
+
 Wire__Verdict *admission_predict(struct state *state, const struct loads *loads, uint64_t ready,
 				 const Wire__Command *command)
 {
@@ -512,6 +522,6 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 		return verdict;
 	}
 	record_text(&verdict->text, text.len ? buf_str(&text) : "the cluster would accept this");
-	wire_set(&verdict->warning, loss.worse ? why : "");
+	admission_warn(verdict, loss.worse ? why : NULL);
 	return verdict;
 }

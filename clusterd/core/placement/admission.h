@@ -36,4 +36,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 uint64_t admission_stands(const struct state *state, const struct loads *loads, uint64_t ready,
 			  char *ret_why, size_t size);
 
+/* Adds to the warning that apply may have given. NULL adds nothing. */
+void admission_warn(Wire__Verdict *verdict, const char *warning);
+
 #endif

@@ -110,6 +110,7 @@ enum feature {
 	FEATURE_DEVICE_CALLS = 3,	/* unsaved fence devices are tested; power-on */
 	FEATURE_UPTIME = 3,		/* a VM keeps the time of its last start */
 	FEATURE_WEBHOOKS = 3,		/* webhooks have message keys and a signature */
+	FEATURE_BACKUP_POLICIES = 3,	/* the VMs of a tag share a backup schedule */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -320,7 +320,9 @@ void apply_vm_add(struct apply *apply)
 	location_check_begin(&vm, apply->index);
 	if (vm.wanted != WIRE__VM__WANTED__STOPPED)
 		begin_first_start(apply, &vm);
+	apply_backup_follow_policy(apply, &vm);
 	state_put(apply->state, WIRE__TABLE__TABLE_VM, vm.id, &vm.base, apply->update);
+	record_free(vm.backup);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, state_vm(apply->state, vm.id),
 		       MSG_VM_ADDED, apply->command->who);
 	if (origin)

@@ -506,5 +506,6 @@ void apply_vm_set(struct apply *apply)
 	for (size_t i = 0; i < set->n_changes; i++)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_SETTING_CHANGED,
 			       set->changes[i]->key, set->changes[i]->value, apply->command->who);
+	apply_backup_follow_policy(apply, vm);
 	apply_vm_close(apply, vm);
 }

@@ -50,6 +50,7 @@
         - [image, {name: fetched.iso, volume: data, url: "{{ server }}/tools.iso"}]
         - [image, {name: fetched.iso, volume: data, state: absent}]
         - [rule, {name: app, kind: apart, state: absent}]
+        - [backup_policy, {name: later, state: absent}]
         - [vm, {name: app1, with_disks: true, force: true, state: absent}]
         - [vm, {name: app2, with_disks: true, state: absent}]
         - [vm, {name: tpl, with_disks: true, state: absent}]

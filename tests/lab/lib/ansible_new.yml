@@ -31,6 +31,7 @@
     - clusterd.cluster.vm: {name: app2, clone_of: tpl, spec: {cd: "data:iso/tools.iso"}}
     - clusterd.cluster.snapshot: {vm: app1, name: fresh}
     - clusterd.cluster.restore_point: {vm: app2}
+    - clusterd.cluster.backup_policy: {name: later, schedule: "02:00", keep: 14d}
     - clusterd.cluster.rule: {name: app, kind: apart, vms: [app2, app1]}
     - clusterd.cluster.channel: {name: hook, kind: webhook, params: {url: "http://10.77.0.1:9/"}, secrets: {token: hush-token}}
     - clusterd.cluster.api_key: {name: ci, role: operator, networks: [10.77.0.0/24]}

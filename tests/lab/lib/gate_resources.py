@@ -113,12 +113,21 @@ class Storage(ResourceTest):
         self.assertEqual(self.headers["X-Total-Count"], "2")
         self.assertEqual(self.names(self.headers["Link"][1:].split(">")[0]), ["c"])
         self.assertIsNone(self.headers["Link"])
+        self.expect(400, "GET /v1/vms?state=runing")
         for changed in (True, False):
             self.assertEqual(self.expect(200, "PUT /v1/rules/apart/db", {"vms": ["a", "c"]})["changed"], changed)
         self.assertEqual(self.expect(200, "GET /v1/rules/apart/db", key="reader")["vms"], ["a", "c"])
         self.assertEqual([self.names(f"/v1/rules?vm={vm}", "label") for vm in "ab"], [["db"], []])
         self.expect(404, "GET /v1/rules/near/db")
         self.delete("/v1/rules/apart/db")
+
+    def test_backup_policies(self) -> None:
+        policy = {"schedule": "no", "keep": "9d", "store": ""}
+        self.expect(403, "PUT /v1/backup-policies/*", policy, key="reader")
+        self.expect(200, "PUT /v1/backup-policies/*", policy)
+        self.assertEqual(self.expect(200, "GET /v1/backup-policies/*", key="reader"), {"tag": "*", **policy})
+        self.assertEqual(self.names("/v1/backup-policies", "tag"), ["*"])
+        self.delete("/v1/backup-policies/*")
 
     def test_snapshots(self) -> None:
         self.add_vm("a")

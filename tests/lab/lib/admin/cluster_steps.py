@@ -2,6 +2,7 @@
 """Commands for nodes, volumes, fencing and the cluster as a whole."""
 import os
 
+from .look import POLICY_SCHEDULE
 from .step import IMAGES, LIFE, Step, maybe
 from .world import ISOS, MACHINES, NODES, PASSPHRASE, REFERENCE, SHAPES, WITH_LUN
 
@@ -359,6 +360,29 @@ class BackupEncrypt(ForCluster):
     def judge(self, world, model, before, after):
         if (world.near.ask(do="status")["cluster"]["backup_keys"] or {}).get("encrypts", False) == self.has("--off"):
             self.wrong("effect", "the encryption is not as it was asked")
+
+
+class BackupPolicySet(ForCluster):
+    command, weight, given_always = "backup-policy set", 0.5, [POLICY_SCHEDULE]
+
+    @classmethod
+    def options(cls, chance, look):
+        return [chance.choice(["*", "a"]), *cls.given_always]
+
+    def judge(self, world, model, before, after):
+        tags = [policy["tag"] for policy in after.status["cluster"]["backup_policies"]]
+        if (self.given[0] in tags) != bool(self.given_always):
+            self.wrong("effect", f"the policies are {tags}")
+        for key, vm in after.near_vms().items():
+            backup = after.records[key]["backup"] or {"policy": "", "schedule": ""}
+            fitting = "" if vm["is_template"] else next((tag for tag in [*vm["tags"], "*"] if tag in tags), "")
+            has_own = backup["schedule"] and not backup["policy"]
+            if not has_own and backup["policy"] != fitting:
+                self.wrong("effect", f"{vm['name']} follows '{backup['policy']}', and not '{fitting}'")
+
+
+class BackupPolicyRemove(BackupPolicySet):
+    command, given_always = "backup-policy remove", []
 
 
 class Listed(ForCluster):

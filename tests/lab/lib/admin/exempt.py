@@ -9,7 +9,7 @@ EXEMPT = {
         plan, plan export, why vm, why-not, cpu list, cpu check, cpu baseline, cpu show,
         validate guests status, cluster backup list, cluster backup unpack, maintain status, notify list, metrics,
         balance status, key list, settings get, help, report, node load-history, vm load-history,
-        vm spec, volume content, image list, rule list, fence agents, node updates, maintain log""",
+        vm spec, volume content, image list, rule list, backup-policy list, fence agents, node updates, maintain log""",
     "each death of a node asks it first, and is held to its answer": "survives",
     "it only connects a terminal or a program": "vm console, vm screen, relay",
     "it is part of the setup of a lab with a peer": "peer token",

@@ -17,6 +17,8 @@ BEHIND_S = 5
 ANSWER_S = 2
 # The defaults of backup_keep, which a record shows from its first backup on.
 USUAL_KEEP = ("", "7d,4w", "3,7d,4w")
+# Only policies get this schedule, so it comes and goes with tags.
+POLICY_SCHEDULE = "wed 03:17"
 
 
 def replicas_of(record):
@@ -56,7 +58,8 @@ def facts_of(site, record):
         "description": "".join(re.findall(r"<description>(.*)</description>", record["xml"])),
         "snapshots": [snapshot["name"] for snapshot in record["snapshots"] if not snapshot["backup"]],
         "stalled": [snapshot["name"] for snapshot in record["snapshots"] if snapshot["state"] != "ready" or snapshot["backup"]],
-        "schedule": backup.get("schedule", ""), "keep": "" if backup.get("keep", "") in USUAL_KEEP else backup["keep"],
+        "schedule": backup.get("schedule", "").replace(POLICY_SCHEDULE, ""),
+        "keep": "" if backup.get("keep", "") in USUAL_KEEP else backup["keep"],
         "site": (record["site"] or {}).get("state", "here"),
         "replicas": {"vault" if replica["vault"] else "site": replica["paused"] for replica in replicas_of(record)},
         **{key: record[key] for key in SETTINGS},
