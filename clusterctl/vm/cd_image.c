@@ -14,6 +14,8 @@
 #include "domain/definition.h"
 #include "domain/hardware.h"
 #include "domain/prerequisites.h"
+#include "file/file.h"
+#include "image/qcow2.h"
 
 /* The path by which the cluster knows that file, for free(); NULL: it is on no volume. */
 static char *cd_path_on_volume(const json_t *volumes, const char *path, bool is_resolved)
@@ -92,6 +94,17 @@ static bool cd_link_is_fit(struct ctl *ctl, const char *path, const char *real,
 	return false;
 }
 
+/* A definition may give its drive that format, so this is no refusal. */
+static void cd_warn_of_disk_image(const char *path)
+{
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	char head[sizeof(QCOW2_MAGIC)] = "";
+
+	if (fd >= 0 && read(fd, head, sizeof(head) - 1) > 0 && strcmp(head, QCOW2_MAGIC) == 0)
+		ctl_say("Warning: %s is a qcow2 image, not an ISO image. To boot from a disk "
+			"image, create a disk from it.", path);
+}
+
 bool cd_image_is_fit(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *real = realpath(path, NULL);
@@ -106,10 +119,11 @@ bool cd_image_is_fit(struct ctl *ctl, const char *path, struct ctl_error *ret_er
 		fault = "is a directory: specify the image file in it";
 	else if (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode))
 		fault = "is neither a file nor a block device: specify a CD image";
-	else
-		return strcmp(real, path) == 0 || cd_link_is_fit(ctl, path, real, ret_error);
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s %s", path, fault);
-	return false;
+	if (fault)
+		return CTL_REFUSE(ret_error, "invalid", "%s %s", path, fault);
+	if (S_ISREG(st.st_mode))
+		cd_warn_of_disk_image(path);
+	return strcmp(real, path) == 0 || cd_link_is_fit(ctl, path, real, ret_error);
 }
 
 /* The daemon refuses a definition that cannot be read. */

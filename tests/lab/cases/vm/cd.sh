@@ -45,6 +45,9 @@ done_ ctl vm cd eject $name
 equal "drive and definition" "- " "$(in_drive) $(defined)"
 done_ ctl vm cd insert $name shared:cd/one.iso
 edit_to() { lab exec n1 env EDITOR="sed -i s/one.iso/$1/" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit $name; }
+qemu-img create -q -f qcow2 "$home/cloud.img" 1M
+has "the warning" 'is a qcow2 image' "$(ctl vm cd insert $name shared:cd/cloud.img --plan 2>&1)"
+rm "$home/cloud.img"
 truncate -s 1M "$scratch/local.iso"
 ln -sf "$scratch/local.iso" "$home/off.iso"
 ln -sf data.raw "$home/disk.iso"
