@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/control/vm_faults.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/cleanup.h"
@@ -195,12 +196,37 @@ static char *preference_warning(const struct state *state, const Wire__Vm *vm,
 			  node_name(state, plan_lowest(preferred & ~owners)));
 }
 
+/* A VM that starts at once gets the planner's answer instead. */
+static char *memory_warning(const struct state *state, const Wire__Command *command)
+{
+	const Wire__Essence *essence = NULL;
+	uint64_t most_mib = 0;
+
+	if (command->body_case == WIRE__COMMAND__BODY_VM_CHANGE)
+		essence = command->vm_change->essence;
+	else if (command->body_case == WIRE__COMMAND__BODY_VM_EDIT)
+		essence = command->vm_edit->essence;
+	else if (command->body_case == WIRE__COMMAND__BODY_VM_ADD &&
+		 command->vm_add->vm->wanted == WIRE__VM__WANTED__STOPPED)
+		essence = command->vm_add->vm->essence;
+	for (size_t i = 0; essence && i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->facts && node->facts->memory_mib > most_mib)
+			most_mib = node->facts->memory_mib;
+	}
+	if (!most_mib || essence->page_mib || essence->memory_mib <= most_mib)
+		return NULL;
+	return mem_printf("the VM's memory of %" PRIu64 " MiB exceeds the %" PRIu64 " MiB of the "
+			  "largest node", essence->memory_mib, most_mib);
+}
+
 char *vm_faults_warning_of(const struct state *state, const Wire__Command *command)
 {
 	const Wire__VmSet *set = vm_settings_in(command);
 	const Wire__Vm *vm = set ? state_vm_named(state, set->name) : NULL;
 
-	return vm ? preference_warning(state, vm, set) : NULL;
+	return memory_warning(state, command) ?: vm ? preference_warning(state, vm, set) : NULL;
 }
 
 void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)

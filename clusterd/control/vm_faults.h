@@ -8,7 +8,10 @@
 
 /* Appends a sentence for each of the VM's missing files, and for a preference that cannot hold. */
 void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list);
-/* The warning for a command that would give a VM such a preference, or NULL. Free it. */
+/*
+ * The warning for a command that would give a VM such a preference, or more memory than any node
+ * has; else NULL. Free it.
+ */
 char *vm_faults_warning_of(const struct state *state, const Wire__Command *command);
 /* Whether a missing file would keep the VM from starting, or from booting as it did; and which. */
 bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,

@@ -35,6 +35,7 @@ equal "the seed's label" cidata "$(blkid -o value -s LABEL "$lab_dir/shared/$nam
 equal "the record" "stop 3d vdb db" "$(vm_of $name '" ".join([d["drain"], d["backup"]["keep"], d["backup"]["skip"], d["apart"]])')"
 equal "the cards" "br7 br6 br6" "$(spec '" ".join(n["bridge"] for n in d["spec"]["nics"])')"
 equal "the secret" "192.0.2.9/24 HIDDEN-BY-CLUSTERD" "$(spec '"%(ip)s %(user_data)s" % d["spec"]["cloud_init"]')"
+has "the plan for too much memory" 'largest node' "$(apply '"memory_mib": 900000' --plan 2>&1)"
 equal "a repeat" "" "$(changes "$whole")"
 reads_back
 
