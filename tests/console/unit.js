@@ -6,10 +6,10 @@ import { test } from "node:test";
 import { load } from "./sources.js";
 
 const {
-  REMEDIES, brokenRuleOf, bytes, commandLine, duration, inputsTask, keepWord, label, model, nightOf, parseKeep, parseSchedule, person,
-  riskOf, run, scheduleWord, searchVms, timesOf, valuesAt, when,
-} = load("actions/remedies", "dialogs/inputs", "dialogs/risks", "lib/advice", "lib/daemon", "lib/history", "lib/model", "lib/schedule",
-  "lib/vm_search", "lib/words");
+  MENTIONS, REMEDIES, brokenRuleOf, bytes, commandLine, duration, inputsTask, keepWord, label, model, nightOf, parseKeep, parseSchedule,
+  person, riskOf, run, scheduleWord, searchVms, splitMentions, timesOf, valuesAt, when,
+} = load("actions/mentions", "actions/remedies", "dialogs/inputs", "dialogs/risks", "lib/advice", "lib/daemon", "lib/history",
+  "lib/model", "lib/schedule", "lib/vm_search", "lib/words");
 
 test("each remedy belongs to a message, and uses only its arguments", () => {
   const folder = new URL("../../lib/messages/", import.meta.url);
@@ -19,6 +19,23 @@ test("each remedy belongs to a message, and uses only its arguments", () => {
     const row = rows.find(one => one.includes(`"${key}"`));
     assert(row, key);
     make(new Proxy({}, { get: (_, name) => row.includes(`{${name}}`) ? name : assert.fail(`${key} has no argument ${name}`) }));
+  }
+});
+
+test("each button in a sentence stands for a command", () => {
+  const folder = new URL("../../clusterctl/cmdtable/", import.meta.url);
+  const tables = readdirSync(folder).filter(name => name.endsWith(".c")).map(name => readFileSync(new URL(name, folder), "utf8")).join();
+  for (const line of Object.keys(MENTIONS)) assert(tables.includes(`.words = "${line.replace(/ [A-Z]+$/, "")}"`), line);
+});
+
+test("a command becomes a button only if it is whole, harmless, and for this cluster", () => {
+  const shown = text => splitMentions(text).map(part => part.text ? `[${part.text}]` : part).join("");
+  model.vms = [{ name: "db" }, { name: "db.1" }];
+  assert.equal(shown("run clusterctl vm stop db first, then clusterctl vm start db.1."),
+    "choose [Shut down: db] first, then [Start: db.1].");
+  for (const rest of ["vm stop db --force", "vm stop db, or with --force", "vm stop db at the other site", "vm stop gone", "vm stop VM",
+    "vm migrate db n2", "node confirm-dead n1", "volume add --format-anyway", "constructor"]) {
+    assert.equal(shown(`run clusterctl ${rest}`), `run clusterctl ${rest}`);
   }
 });
 

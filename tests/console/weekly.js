@@ -87,19 +87,43 @@ await steps({
     assert.deepEqual(spec("app").rules.apart, []);
   },
 
-  async "a schedule is given to the VMs of a tag"() {
+  async "a change of a schedule keeps the retention, or warns"() {
     ctl("vm", "set", "app", "backup_keep=7y");
     await ui.go("backups");
-    await ui.act("Schedule backups", { VMs: "All VMs" }, { verb: "Save" });
+    await ui.act("Change", {}, { within: ui.row("7 yearly"), verb: "Save" });
     assert.equal(spec("app").backup.keep.yearly, 7);
-    await ui.button("Schedule backups").click();
-    await ui.fill({ "VMs": "prod", "Time": "22:30", "Change the retention": true, "Keep monthly": "6" });
+    await ui.button("Change", ui.row("7 yearly")).click();
+    await ui.fill({ "Time": "22:30", "Change the retention": true, "Keep monthly": "6", "Keep yearly": "1" });
     await ui.sees("The retention of app would be lowered", ui.dialog);
     await ui.button("Sun").click();
     await ui.audit("schedule");
     await ui.confirm("Save");
     await ui.sees("6 monthly", ui.row("Sat at 22:30"));
     assert.equal(spec("app").backup.keep.monthly, 6);
+  },
+
+  async "a policy covers a VM that is tagged later"() {
+    await ui.button("Add backup policy").click();
+    await ui.fill({ "Tag": "weekly", "Time": "04:15", "Keep monthly": "9" });
+    await ui.audit("policy");
+    await ui.confirm("Save");
+    ctl("vm", "set", "twin", "backup=no", "tags=+weekly");
+    await ui.sees("twin", ui.row("Tag weekly"));
+    await ui.shot("policies");
+    assert.deepEqual([ctl("vm", "show", "twin").backup.schedule, spec("twin").backup.schedule], ["04:15", null]);
+    await ui.button("Remove", ui.row("Tag weekly")).click();
+    await ui.sees("scheduled backups end for twin", ui.dialog);
+    await ui.confirm("Remove");
+  },
+
+  async "a problem has a button in the place of its command"() {
+    ctl("disarm", "--for", "10m");
+    await ui.button(/^\d+ problems?$/).click();
+    await ui.button("Resume fencing", ui.dialog).waitFor();
+    await ui.audit("problems");
+    await ui.act("Resume fencing", {}, { within: ui.dialog });
+    await ui.button("Resume fencing", ui.dialog).waitFor({ state: "detached" });
+    await ui.close();
   },
 
   async "a refusal offers its remedy; a removed VM leaves orphans, and is restored from the list"() {
@@ -204,6 +228,27 @@ await steps({
     ctl("fence", "test", "bmc-n3");
     await ui.fill({ Password: "test" });
     await ui.confirm("Test and save");
+  },
+
+  async "a PDU gets a plug for each node, and is not saved with a plug that it lacks"() {
+    await ui.go("nodes");
+    await ui.button("Add fence device", ui.panel("Fence devices")).click();
+    await ui.fill({ Kind: "APC PDU (SNMP)", Nodes: "n1" });
+    await ui.fill({ "Nodes": "n2", "Plug of n1": "1", "Plug of n2": "7", "Address": "10.77.0.1", "SNMP community": "racks" });
+    await ui.audit("pdu");
+    await ui.button("Test and save").click();
+    await ui.sees("the test for n2 failed", refusal);
+    await ui.fill({ "Plug of n2": "2" });
+    await ui.confirm("Test and save");
+    assert.deepEqual(ctl("fence", "list").find(({ name }) => name === "pdu").targets.map(({ plug }) => plug), ["1", "2"]);
+    ctl("fence", "remove", "pdu");
+  },
+
+  async "the waiting updates of a node are listed"() {
+    await ui.button("1 update", ui.row("n2")).click();
+    await ui.sees("passwd", ui.dialog);
+    await ui.audit("updates");
+    await ui.close();
   },
 
   async "the cluster accepts the plans of the rarer forms"() {

@@ -18,7 +18,7 @@ type Maker = (args: Record<string, string>) => Remedy;
 
 const say = (text: string, ...actions: Action[]): Remedy => ({ text, actions });
 
-const show = (text: string, ...parts: string[]): Action => ({
+export const show = (text: string, ...parts: string[]): Action => ({
   text,
   run() {
     dialogs.set([]);

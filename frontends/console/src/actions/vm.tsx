@@ -7,7 +7,7 @@ import { type Task, applyTask, commandTask, whyNoApply } from "../dialogs/task";
 import { fileVolumeInput, volumeChoices } from "../forms/choices";
 import { ImageField } from "../forms/image";
 import { addRule } from "../forms/rule";
-import { backupPolicy } from "../forms/schedule";
+import { scheduleSeveral } from "../forms/schedule";
 import { openHardware } from "../forms/vm_hardware";
 import { openMigrate } from "../forms/vm_migrate";
 import { newVm } from "../forms/vm_new";
@@ -283,7 +283,7 @@ export function bulkActions(vms: BriefVm[]): Actions {
     { text: "Migrate", words: "vm migrate", run: () => openMigrate(vms) },
     each("Power off", "vm stop", "--force"),
     backUp(names),
-    backupPolicy(vms),
+    scheduleSeveral(vms),
     addRule(names),
     vmSettings(names),
   ];

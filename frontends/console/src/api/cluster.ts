@@ -3,6 +3,13 @@
 
 export type Role = "reader" | "operator" | "administrator";
 
+export interface BackupPolicy {
+  tag: string;
+  schedule: string;
+  keep: string;
+  store: string;
+}
+
 export interface Status {
   current: boolean;
   as_of_ms: number;
@@ -12,6 +19,7 @@ export interface Status {
     feature_possible: number;
     halt: object | null;
     disarm: object | null;
+    backup_policies?: BackupPolicy[];
   } | null;
   node: { name: string };
   standing: { leader_name: string };

@@ -29,6 +29,7 @@ export interface BriefVm {
   /** Each is "br0", or "br0/10" with a VLAN. */
   networks?: string[];
   volumes?: string[];
+  backup_policy?: string;
   backup_schedule?: string;
   backup_keep?: string;
   backup_store?: string;
@@ -134,6 +135,7 @@ export interface WholeVm
   } | null;
   backup: {
     schedule: string;
+    policy?: string;
     store: string;
     keep: string;
     skip: string;

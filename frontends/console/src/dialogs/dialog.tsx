@@ -11,7 +11,7 @@ import { useStore } from "../lib/store";
 import { Buttons } from "../ui/actions";
 import { Text } from "../ui/fields";
 import { note } from "../ui/notes";
-import { Copyable, Hint, Notice, Safely } from "../ui/parts";
+import { Copyable, Hint, Notice, Safely, Sentence } from "../ui/parts";
 import { Button, Form, Modal, ModalBody, ModalHeader } from "../ui/patternfly";
 import { OperationProgress } from "../ui/states";
 import { Outcome, Summary, linesOf, sentences } from "./outcome";
@@ -45,7 +45,7 @@ function noteEnd(title: string, ran: Ran, id?: number, success = "done"): void {
           {remedy.text} <Buttons of={remedy.actions} />
         </>
       ) : (
-        sentences(ran)
+        <Sentence>{sentences(ran)}</Sentence>
       ),
       id,
     );

@@ -220,7 +220,8 @@ export const EFFECTS: Record<string, Effect | undefined> = {
   "volume remove": ([name]) =>
     `${name} would be removed from the cluster. Its data is kept, but is no longer protected.`,
   "fence add": ([name, agent], options) => [
-    `The cluster would use ${name} (${agent}) to power off ${options.node ?? "its node"} if that node is lost.`,
+    `The cluster would use ${name} (${agent}) to power off a lost node: ` +
+      `${String(options.node ?? "its node").replace(/=([^,]+)/g, " (plug $1)")}.`,
     tested(options),
   ],
   "fence set": ([name], options) => [`${name} would get the values above. Its other values are kept.`, tested(options)],

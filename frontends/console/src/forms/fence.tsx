@@ -106,7 +106,14 @@ function FenceForm({ kinds, old, value, onChange }: Bound<Values> & { kinds: Cho
   return (
     <>
       <Fields>
-        <Choice label="Kind" isDisabled={Boolean(old)} choices={kinds} value={value.agent} onChange={chooseKind} />
+        <Choice
+          label="Kind"
+          help="The list has the agents that are installed on this node."
+          isDisabled={Boolean(old)}
+          choices={kinds}
+          value={value.agent}
+          onChange={chooseKind}
+        />
         {!old && <Text label="Name" example={usualName(value)} {...bind("name")} />}
         {described?.has_plugs ? (
           <>

@@ -6,12 +6,12 @@ import { type Input, command } from "../dialogs/inputs";
 import { openDialog } from "../dialogs/stack";
 import { commandTask } from "../dialogs/task";
 import { ask } from "../lib/daemon";
-import { model, namesOf, stores } from "../lib/model";
+import { namesOf, status, stores } from "../lib/model";
 import {
   DAYS,
-  DEFAULT_KEEP,
   PERIODS,
   type Schedule,
+  defaultKeep,
   keepText,
   keepWord,
   parseKeep,
@@ -19,7 +19,7 @@ import {
   scheduleText,
   scheduleWord,
 } from "../lib/schedule";
-import { capital, count, distinct, joined, present, some } from "../lib/words";
+import { capital, count, joined, present, some } from "../lib/words";
 import type { Action } from "../ui/actions";
 import { Amount, type Bound, Check, Choice, type Choices, Fields, Text, binder } from "../ui/fields";
 import { ToggleGroup, ToggleGroupItem } from "../ui/patternfly";
@@ -29,7 +29,10 @@ export const REGULAR_KINDS: Choices = [
   ["days", "At a time of day"],
   ["interval", "Every few hours"],
 ];
-const KINDS: Choices = [["never", "On demand only"], ...REGULAR_KINDS];
+const kindsOfVm = (): Choices => [
+  ["never", status().cluster?.backup_policies?.length ? "By its policy, if it has one" : "On demand only"],
+  ...REGULAR_KINDS,
+];
 
 export const withoutStore = (): string | false => !stores().length && "Add a backup store first.";
 
@@ -37,7 +40,7 @@ export function ScheduleFields({
   value,
   onChange,
   label = "Back up",
-  kinds = KINDS,
+  kinds = kindsOfVm(),
 }: Bound<string> & { label?: string; kinds?: Choices }) {
   const schedule = parseSchedule(value);
   const { kind, days, time } = schedule;
@@ -93,14 +96,14 @@ function inputsOf({ backup, essence }: WholeVm): Input[] {
     {
       id: "backup=",
       label: "Schedule",
-      value: backup?.schedule,
+      value: backup?.policy ? "" : backup?.schedule,
       cleared: "no",
       field: bound => <ScheduleFields {...bound} />,
     },
     {
       id: "backup_keep=",
       label: "Retention",
-      value: backup?.keep || DEFAULT_KEEP,
+      value: backup?.keep || defaultKeep(),
       isNeeded: true,
       field: bound => <KeepFields {...bound} />,
     },
@@ -108,7 +111,7 @@ function inputsOf({ backup, essence }: WholeVm): Input[] {
       id: "backup_to=",
       label: "Backup store",
       value: backup?.store,
-      choices: [["", "The first one"], ...volumeChoices(stores())],
+      choices: [["", backup?.policy ? "That of its policy" : "The first one"], ...volumeChoices(stores())],
     },
     {
       id: "backup_skip=",
@@ -130,31 +133,21 @@ export const vmSchedule = (name: string): Action =>
     withoutStore(),
   );
 
-function openPolicy(given?: BriefVm[]): void {
-  const tags = distinct(model.vms.flatMap(vm => vm.tags));
-  const first = given?.[0];
+function openForSeveral(vms: BriefVm[]): void {
+  const [first] = vms;
   openDialog({
-    title: given ? `Schedule backups: ${count(given.length, "VM")}` : "Schedule backups",
+    title: `Schedule backups: ${count(vms.length, "VM")}`,
     verb: "Save",
     values: {
-      tag: "",
-      schedule: first?.backup_schedule || "02:00",
+      schedule: first.backup_schedule || "02:00",
       setsKeep: false,
-      keep: first?.backup_keep || DEFAULT_KEEP,
+      keep: first.backup_keep || defaultKeep(),
       store: "",
     },
     form(bound) {
       const bind = binder(bound);
       return (
         <Fields>
-          {!given && (
-            <Choice
-              label="VMs"
-              help="A VM that is added or tagged later is not included."
-              {...bind("tag")}
-              choices={[["*", "All VMs"], ...tags.map((tag): [string, string] => [tag, `With the tag ${tag}`])]}
-            />
-          )}
           <Choice label="Backup store" choices={[["", "Unchanged"], ...volumeChoices(stores())]} {...bind("store")} />
           <ScheduleFields {...bind("schedule")} />
           <Check label="Change the retention" help="Otherwise each VM keeps its own." {...bind("setsKeep")} />
@@ -162,12 +155,8 @@ function openPolicy(given?: BriefVm[]): void {
         </Fields>
       );
     },
-    task({ tag, schedule, setsKeep, keep, store }) {
-      const vms = given ?? model.vms.filter(vm => tag === "*" || vm.tags.includes(tag));
-      if (!vms.length) return "Choose the VMs.";
+    task({ schedule, setsKeep, keep, store }) {
       if (setsKeep && !keep) return "Keep at least one restore point.";
-      // The names of thousands of VMs would not fit into a request.
-      const selection = given ? namesOf(given).join() : tag === "*" ? tag : `tag=${tag}`;
       const pairs = present([
         `backup=${schedule || "no"}`,
         setsKeep && `backup_keep=${keep}`,
@@ -176,14 +165,16 @@ function openPolicy(given?: BriefVm[]): void {
       const warning = setsKeep && retentionWarning(vms, keep);
       const effect = joined(
         [
-          `${some(namesOf(vms))} would be backed up${store && ` to ${store}`}: ${scheduleText(schedule)}.`,
+          schedule
+            ? `${some(namesOf(vms))} would be backed up${store && ` to ${store}`}: ${scheduleText(schedule)}.`
+            : `${some(namesOf(vms))} would be backed up only by a policy, or on demand.`,
           setsKeep && `Each VM would keep these restore points: ${keepText(keep)}.`,
           warning,
         ],
         " ",
       );
       return {
-        ...commandTask("vm set", [], [selection, ...pairs]),
+        ...commandTask("vm set", [], [namesOf(vms).join(), ...pairs]),
         effect: async () => effect,
         danger: Boolean(warning),
       };
@@ -191,10 +182,9 @@ function openPolicy(given?: BriefVm[]): void {
   });
 }
 
-/** One schedule for several VMs. Without them, the dialog chooses them by a tag. */
-export const backupPolicy = (vms?: BriefVm[]): Action => ({
+export const scheduleSeveral = (vms: BriefVm[]): Action => ({
   text: "Schedule backups",
   words: "vm set",
   unless: withoutStore(),
-  run: () => openPolicy(vms),
+  run: () => openForSeveral(vms),
 });

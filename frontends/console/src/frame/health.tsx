@@ -9,9 +9,9 @@ import { addNode } from "../forms/node_add";
 import { otherPages } from "../lib/elsewhere";
 import { fenceWarning, hasDied, isCurrent, model, named, status } from "../lib/model";
 import { path, vmSearchPath } from "../lib/route";
-import { count, when } from "../lib/words";
+import { count, person, when } from "../lib/words";
 import { Buttons } from "../ui/actions";
-import { Folded, Mark, Notice, type Tone, toneOf } from "../ui/parts";
+import { Folded, Mark, Notice, Sentence, type Tone, toneOf } from "../ui/parts";
 import { BellIcon, Button } from "../ui/patternfly";
 
 const ON_OVERVIEW = 4;
@@ -43,7 +43,7 @@ function placeOf(problem: Problem): string | false {
 
 const lacksClusterBackup = ({ key }: Problem) => key === "cluster-backup" && !status().cluster_backup.enabled;
 const textOf = (problem: Problem) =>
-  lacksClusterBackup(problem) ? "The cluster's own records and keys are not backed up." : problem.text;
+  lacksClusterBackup(problem) ? "The cluster's own records and keys are not backed up." : person(problem.text);
 
 function Ways({ problem }: { problem: Problem }) {
   const href = placeOf(problem);
@@ -66,7 +66,9 @@ const Lines = ({ problems }: { problems: Problem[] }) =>
   problems.map((problem, i) => (
     <div key={i} className="row problem">
       <Mark tone={toneFor(problem)} />
-      <div className="text">{textOf(problem)}</div>
+      <div className="text">
+        <Sentence>{textOf(problem)}</Sentence>
+      </div>
       <Ways problem={problem} />
     </div>
   ));

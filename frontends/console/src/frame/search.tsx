@@ -5,12 +5,12 @@ import { addKey, clusterActions } from "../actions/cluster";
 import { nodeActions, patchNodes } from "../actions/node";
 import { vmActions } from "../actions/vm";
 import { volumeActions } from "../actions/volume";
+import { editPolicy } from "../forms/backup_policy";
 import { editChannel } from "../forms/channel";
 import { addFence } from "../forms/fence";
 import { uploadImage } from "../forms/image";
 import { addNode } from "../forms/node_add";
 import { addRule } from "../forms/rule";
-import { backupPolicy } from "../forms/schedule";
 import { importVm } from "../forms/vm_import";
 import { addStore, addVolume } from "../forms/volume";
 import { model } from "../lib/model";
@@ -38,7 +38,7 @@ const generalActions = (): Actions => [
   patchNodes(),
   addVolume(),
   addStore(),
-  backupPolicy(),
+  editPolicy(),
   addRule(),
   editChannel(),
   addKey(),

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The schedules and retention rules of backups, between the grammar of clusterctl and the parts that a form shows.
+import { model } from "./model";
 import { capital, joined, split } from "./words";
 
 export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -55,12 +56,12 @@ export function scheduleText(text = ""): string {
 export const parseKeep = (text: string): Record<string, number | null> =>
   Object.fromEntries(split(text).map(rule => [rule.replace(/^[\d.-]+/, ""), parseFloat(rule)]));
 
-/** A VM without backup_keep has this retention (lib/base/retention.h). */
-export const DEFAULT_KEEP = "7d,4w";
+/** A VM without backup_keep has this retention (backup_retention() of the daemon). */
+export const defaultKeep = (): string => ((model.status?.cluster?.feature_level ?? 0) < 3 ? "7d,4w" : "3,7d,4w");
 
 export const keepsFewer = (before: string, after: string): boolean =>
-  Object.entries(parseKeep(before || DEFAULT_KEEP)).some(
-    ([unit, n]) => (parseKeep(after || DEFAULT_KEEP)[unit] ?? 0) < (n ?? 0),
+  Object.entries(parseKeep(before || defaultKeep())).some(
+    ([unit, n]) => (parseKeep(after || defaultKeep())[unit] ?? 0) < (n ?? 0),
   );
 
 export const keepWord = (counts: Record<string, number | null>): string =>

@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The small parts that all views are made of.
-import { Component, Fragment, type PropsWithChildren, type ReactNode, useState } from "react";
+import {
+  Component,
+  Fragment,
+  type PropsWithChildren,
+  type ReactNode,
+  createContext,
+  useContext,
+  useState,
+} from "react";
 import type { Answer } from "../lib/detail";
 import { path } from "../lib/route";
 import { percent, when } from "../lib/words";
@@ -65,11 +73,21 @@ export const Loading = () => (
 );
 
 /** A notice without a text is left out. */
+/** Turns a sentence of the cluster into what the page shows. The actions provide it, because they depend on this file. */
+export const Wording = createContext((text: string): ReactNode => text);
+
+export function Sentence({ children }: PropsWithChildren) {
+  const word = useContext(Wording);
+  return typeof children === "string" ? word(children) : children;
+}
+
 export function Notice({ tone, actions, children }: PropsWithChildren<{ tone: Tone; actions?: ReactNode }>) {
   if (!children) return null;
   const title = (
     <div className="row">
-      <div className="text">{children}</div>
+      <div className="text">
+        <Sentence>{children}</Sentence>
+      </div>
       {actions}
     </div>
   );

@@ -10,13 +10,14 @@ import {
 } from "../actions/backup";
 import type { Peer, RestorePoint } from "../api/storage";
 import { command, primary } from "../dialogs/inputs";
-import { backupPolicy, vmSchedule } from "../forms/schedule";
+import { backupPolicies, editPolicy, policyTitle } from "../forms/backup_policy";
+import { scheduleSeveral, vmSchedule } from "../forms/schedule";
 import { addStore } from "../forms/volume";
 import { useDetail } from "../lib/detail";
 import { useRestorePoints } from "../lib/lists";
 import { model, named, namesOf, status, stores } from "../lib/model";
 import { go, path } from "../lib/route";
-import { DEFAULT_KEEP, keepText, nightOf, scheduleText } from "../lib/schedule";
+import { defaultKeep, keepText, nightOf, scheduleText } from "../lib/schedule";
 import { count, distinct, grouped, some, when } from "../lib/words";
 import { Buttons } from "../ui/actions";
 import { Badge, Facts, Heading, Hint, Loaded, Mark, Panel, Tabs, Tag, Time } from "../ui/parts";
@@ -100,24 +101,48 @@ function Nights({ points }: { points: RestorePoint[] }) {
   );
 }
 
-/** Each VM has its own schedule. Those that agree are shown, and changed, together. */
+function Policies() {
+  const followers = grouped(model.vms, vm => [vm.backup_policy ?? ""]);
+  return (
+    <Panel title="Policies">
+      <DataTable
+        name="Policies"
+        rows={backupPolicies()}
+        keyOf={policy => policy.tag}
+        shown={2}
+        actions={policy => [editPolicy(policy), command("Remove", "backup-policy remove", [policy.tag])]}
+        empty="None. A policy backs up all VMs with a tag, including those that you add later."
+        columns={[
+          { title: "For", cell: ({ tag }) => policyTitle(tag) },
+          { title: "When", cell: ({ schedule }) => (schedule === "no" ? "exempt" : scheduleText(schedule)) },
+          { title: "VMs", cell: ({ tag }) => some(namesOf(followers.get(tag) ?? []), 5) },
+          { title: "Keep", cell: ({ schedule, keep }) => schedule !== "no" && keepText(keep || defaultKeep()) },
+          { title: "Store", cell: ({ schedule, store }) => schedule !== "no" && (store || "the first one") },
+        ]}
+      />
+    </Panel>
+  );
+}
+
+/** VMs whose own schedules agree are shown, and changed, together. */
 function Schedules() {
   const groups = grouped(
-    model.vms.filter(vm => !vm.is_template),
+    model.vms.filter(vm => !vm.is_template && !vm.backup_policy),
     vm => [vm.backup_schedule ? `${vm.backup_schedule} ${vm.backup_keep} ${vm.backup_store}` : ""],
   );
+  if (!groups.size) return null;
   return (
-    <Panel title="Schedules">
+    <Panel title="VMs without a policy">
       <DataTable
         name="Schedules"
         rows={[...groups.values()]}
         keyOf={([vm]) => vm.name}
         shown={1}
-        actions={vms => [{ ...backupPolicy(vms), text: "Change" }]}
+        actions={vms => [{ ...scheduleSeveral(vms), text: "Change" }]}
         columns={[
           { title: "When", value: ([vm]) => scheduleText(vm.backup_schedule) },
           { title: "VMs", cell: vms => some(namesOf(vms), 5) },
-          { title: "Keep", cell: ([vm]) => vm.backup_schedule && keepText(vm.backup_keep || DEFAULT_KEEP) },
+          { title: "Keep", cell: ([vm]) => vm.backup_schedule && keepText(vm.backup_keep || defaultKeep()) },
           { title: "Store", cell: ([vm]) => vm.backup_schedule && (vm.backup_store || "the first one") },
         ]}
       />
@@ -140,6 +165,7 @@ function ByNight() {
       >
         <Loaded answer={useRestorePoints()}>{points => <Nights points={points} />}</Loaded>
       </Panel>
+      <Policies />
       <Schedules />
       <div className="grid">
         <Panel title="Backup stores" actions={<Buttons of={[addStore()]} />}>
@@ -204,7 +230,7 @@ export const BackupsView = ({ tab }: { tab: string }) => (
       actions={
         <Buttons
           of={[
-            primary(backupPolicy()),
+            primary(editPolicy()),
             tab === "points"
               ? restoreFromElsewhere()
               : { text: "Restore a VM", run: () => go(path("backups", "points")) },

@@ -4,6 +4,7 @@ import { addReplica, backUp, pointActions, replicaActions, siteActions } from ".
 import type { Peer, RestorePoint } from "../api/storage";
 import type { WholeVm } from "../api/vm";
 import { command, primary } from "../dialogs/inputs";
+import { policyTitle } from "../forms/backup_policy";
 import { vmSchedule } from "../forms/schedule";
 import { addStore } from "../forms/volume";
 import { useDetail } from "../lib/detail";
@@ -150,6 +151,7 @@ export function VmBackups({ vm }: { vm: WholeVm }) {
         <Facts
           of={{
             Schedule: scheduleText(backup?.schedule),
+            Policy: backup?.policy && policyTitle(backup.policy),
             Store: backup?.store,
             Keep: keepText(backup?.keep),
             "Left out": backup?.skip,

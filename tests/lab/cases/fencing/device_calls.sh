@@ -4,6 +4,7 @@
 # set: more
 # lab: fresh -n 3
 # limit: 600
+. "$lab_home/lib/updates.sh"
 device() { ctl fence list --json | field '"".join(str(f["id"]) for f in d if f["name"] == "bmc-n3")'; }
 read -ra options < <(ctl fence list --json |
 	field '" ".join("%(key)s=%(value)s" % p for f in d if f["name"] == "bmc-n3" for p in f["params"])')
@@ -42,14 +43,7 @@ done_ ctl node power-on n3
 until_true "n3 is back" node_is n3 up
 
 note "the updates of another node, by its apt"
-lab exec n2 sh -ec 'mkdir -p /var/lib/dpkg /var/lib/apt/lists/partial /var/cache/apt/archives/partial /var/repo
-	mount -t tmpfs none /var/lib/dpkg
-	mount -t tmpfs none /etc/apt
-	record="Package: passwd\nArchitecture: all\nMaintainer: none\nDescription: none\n"
-	printf "${record}Version: 1\nStatus: install ok installed\n" >/var/lib/dpkg/status
-	printf "${record}Version: 2\nFilename: ./passwd.deb\nSize: 1\n" >/var/repo/Packages
-	echo "deb [trusted=yes] file:/var/repo ./" >/etc/apt/sources.list
-	apt-get -qq update'
+offer_update n2
 equal "the updates" "passwd 1 2" "$(ctl node updates n2 --json | field '"%(name)s %(from)s %(to)s" % d[0]["packages"][0]')"
 has "a node without lists" 'n1 *unknown' "$(ctl node updates)"
 done_ ctl maintain start --yes --nodes n2 --reboot no --soak 0s --run 'echo "patched $CLUSTERD_NODE"'

@@ -8,7 +8,9 @@
 . "$lab_home/lib/console.sh"
 # shellcheck disable=SC1091
 . "$lab_home/lib/screens.sh"
-need_programs genisoimage:genisoimage
+# shellcheck disable=SC1091
+. "$lab_home/lib/updates.sh"
+need_programs genisoimage:genisoimage snmpd:snmpd snmpget:snmp fence_apc_snmp:fence-agents
 
 note "the installer, which is larger than the window of an upload"
 mkdir "$scratch/cd" "$lab_dir/store"
@@ -34,4 +36,11 @@ serve_screens
 may_fence n3
 
 CONSOLE_STORE=$lab_dir/store in_browser journey
+note "a PDU whose outlets 1 and 2 are on, and a waiting update"
+{
+	echo 'rocommunity racks'
+	printf 'override .1.3.6.1.4.1.318.1.1.4.4.2.1.3.%d integer 1\n' 1 2
+} >"$scratch/snmpd.conf"
+done_ lab exec n1 env MIBS= SNMP_PERSISTENT_DIR=/run/snmp snmpd -C -c "$scratch/snmpd.conf" udp:10.77.0.1:161
+offer_update n2
 in_browser weekly

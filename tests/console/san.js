@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The forms for volumes on an array. The nodes are whole machines, and have not logged in to it yet.
+import assert from "node:assert/strict";
+import { ctl, open, serve, steps } from "./browser.js";
+
+const { SAN_TARGET: target, SAN_FIRST: first, SAN_SECOND: second } = process.env;
+const EMPTY = { "Layout": "lvm", "Create an empty volume on the blank LUN": true };
+const ui = await open(await serve("n1"));
+
+await steps({
+  async "a volume is added by its iSCSI target"() {
+    await ui.go("volumes");
+    await ui.button("Add volume").click();
+    await ui.fill({ "How": "An iSCSI target", "Name": "data1", "Target and portals": target, "LUN number": "1", "WWID": first, ...EMPTY });
+    await ui.audit("volume-iscsi");
+    await ui.confirm("Add volume");
+    assert.equal(ctl("volume", "show", "data1").iscsi.portals.length, 2);
+  },
+
+  async "the next LUN is picked from a list"() {
+    await ui.button("Add volume").click();
+    await ui.fill({ How: "A SAN LUN that the nodes see", Name: "data2", ...EMPTY });
+    await ui.dialog.getByRole("radio", { name: second }).check();
+    await ui.audit("volume-lun");
+    await ui.confirm("Add volume");
+    assert.equal(ctl("volume", "show", "data2").wwid, second);
+  },
+
+  async "the view of a volume shows its paths, and its settings can be changed"() {
+    await ui.go("volumes/data1");
+    await ui.audit("volume-san");
+    await ui.act("Settings", { "The array may be away for": "90" }, { within: ui.main, verb: "Save" });
+    assert.equal(ctl("volume", "show", "data1").array_failover_s, 90);
+  },
+});
