@@ -26,8 +26,9 @@ await steps({
     assert.equal(ctl("volume", "show", "data2").wwid, second);
   },
 
-  async "the view of a volume shows its paths, and its settings can be changed"() {
+  async "the view of a volume shows its portals, and its settings can be changed"() {
     await ui.go("volumes/data1");
+    await ui.sees("10.80.0.254", ui.panel("Details"));
     await ui.audit("volume-san");
     await ui.act("Settings", { "The array may be away for": "90" }, { within: ui.main, verb: "Save" });
     assert.equal(ctl("volume", "show", "data1").array_failover_s, 90);

@@ -139,6 +139,7 @@ await steps({
     await ui.confirm("Remove");
     await ui.go("volumes/data1");
     await ui.sees("orphan", ui.row("twin/vdb"));
+    await ui.sees("data1", ui.panel("Recent events"));
     await ui.audit("content");
     await ui.button("Delete", ui.row("twin/vdb")).click();
     await ui.confirmByName("Delete", "twin/vdb.qcow2");

@@ -203,7 +203,11 @@ export const EFFECTS: Record<string, Effect | undefined> = {
   ],
   "node set": gets,
   "node remove": ([name]) => `${name} would no longer belong to the cluster.`,
-  "volume add": (_, options) => [options["format-anyway"] && "All data on this LUN would be destroyed."],
+  "volume add": ([name], options) => [
+    `The nodes would use ${name} for ${options.for === "backups" ? "backups" : "the disks of VMs"}.`,
+    options.format && !options["format-anyway"] && "The LUN would be formatted, unless it turns out to have data.",
+    options["format-anyway"] && "All data on this LUN would be destroyed.",
+  ],
   "image remove": ([file]) => `${file} would be permanently deleted. It may be the only copy of its data.`,
   "volume set": gets,
   "volume grow": ([name]) => `${name} would grow to the size of its LUN while its VMs run. It cannot shrink again.`,

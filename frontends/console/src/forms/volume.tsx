@@ -38,6 +38,9 @@ function LunField(bound: Bound<string>) {
         {({ devices, silent }) => (
           <>
             {silent.length > 0 && <Notice tone="warn">These nodes did not list their LUNs: {some(silent)}.</Notice>}
+            <Hint>
+              The nodes must connect to such a LUN by themselves. For the cluster to log in, choose an iSCSI target.
+            </Hint>
             {devices.length ? (
               <Radios label="LUN" cards={devices.map(card)} {...bound} />
             ) : (

@@ -17,6 +17,10 @@ function Subject({ text }: { text: string }) {
   return named(records, name) ? <Link to={`${kind}s`} name={name} /> : <strong>{text}</strong>;
 }
 
+/** The events of all volumes share the subject "storage", so their text must name the volume. */
+const isAbout = ({ subject, text }: ClusterEvent, about: string) =>
+  subject === about || (subject === "storage" && text.split(/[\s,;:()]+/).some(word => `volume ${word}` === about));
+
 export function RecentEvents({ about, shown }: { about?: string; shown: number }) {
   const line = ({ id, time_ms: ms, severity, subject, text }: ClusterEvent) => (
     <li key={id}>
@@ -31,7 +35,7 @@ export function RecentEvents({ about, shown }: { about?: string; shown: number }
       <Loaded answer={useEvents(about ? SEARCHED_EVENTS / 4 : shown)}>
         {all => {
           const events = all
-            .filter(event => !about || event.subject === about)
+            .filter(event => !about || isAbout(event, about))
             .slice(-shown)
             .reverse();
           return events.length ? <ul className="events">{events.map(line)}</ul> : <Empty>No recent events.</Empty>;

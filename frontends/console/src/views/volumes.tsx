@@ -31,7 +31,11 @@ const Files = ({ files, isContent }: { files: VolumeFile[]; isContent?: boolean 
     search={isContent ? "web1, ISO or orphan" : "debian"}
     actions={fileActions}
     shown={2}
-    empty="There are no files yet. Upload an ISO or a cloud image to create a VM from it."
+    empty={
+      isContent
+        ? "The volume is empty."
+        : "There are no files yet. Upload an ISO or a cloud image to create a VM from it."
+    }
     columns={[
       { title: "File", value: file => (isContent ? file.id.slice(file.volume.length + 1) : file.name) },
       !isContent && { title: "Volume", value: file => file.volume },
