@@ -12,6 +12,7 @@ import { present } from "../lib/words";
 import { type Action, Buttons } from "../ui/actions";
 import { backUp, enableClusterBackup } from "./backup";
 import { show } from "./remedies";
+import { explain } from "./vm";
 
 type Maker = (name: string, words: string) => Action;
 
@@ -45,6 +46,7 @@ export const MENTIONS: Record<string, Maker> = {
   "node show NODE": name => show("Node", "nodes", name),
   "notify list": () => show("Notifications", "settings", "notifications"),
   "peer list": () => show("Other sites", "backups", "sites"),
+  "replica resume VM": run("Resume replication"),
   status: () => show("Overview"),
   survives: () => show("Overview"),
   validate: () => show("Validate", "validate"),
@@ -71,6 +73,7 @@ export const MENTIONS: Record<string, Maker> = {
   "volume list": () => show("Storage", "volumes"),
   "volume online VOLUME": run("Bring online"),
   "volume show VOLUME": name => show("Volume", "volumes", name),
+  "why vm VM": explain,
 };
 
 // A command ends at a punctuation mark, or at a word that continues the sentence.
@@ -79,7 +82,14 @@ const MENTION =
 // Such advice is for another cluster, or needs more than the command that it names.
 const NOT_HERE = /\bsite\b|(?:\bwith|\badd) --/;
 
-function actionOf(line: string): Action | undefined {
+/** The line is a command without the word clusterctl. */
+export function actionOf(line: string): Action | undefined {
+  const [, setting, value] = line.match(/^settings set ([\w.]+) (\w+)$/) ?? [];
+  if (setting)
+    return command(`Set ${setting} to ${value}`, "settings set", [setting, value], {
+      title: "Change setting",
+      verb: "Save",
+    });
   if (Object.hasOwn(MENTIONS, line)) return /[A-Z]$/.test(line) ? undefined : MENTIONS[line]("", line);
   const [words, name] = line.split(/ (?=\S+$)/);
   const records: Record<string, { name: string }[]> = { VM: model.vms, NODE: model.nodes, VOLUME: model.volumes };

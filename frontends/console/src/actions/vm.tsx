@@ -114,7 +114,7 @@ export const Places = ({ nodes }: Reach) => (
   />
 );
 
-const explain = (name: string) =>
+export const explain = (name: string): Action =>
   report<Reach & { notes: string[] }>(
     "Explain placement",
     `Where ${name} fits`,

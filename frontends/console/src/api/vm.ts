@@ -139,7 +139,6 @@ export interface WholeVm
     store: string;
     keep: string;
     skip: string;
-    problem: string;
     last: { at_ms: number } | null;
     job: { state: string; done: number; total: number } | null;
   } | null;

@@ -45,7 +45,11 @@ export function linesOf(ran: Ran): { warnings: string[]; others: string[] } {
   const lines = split(sentences(ran), /\n/);
   return {
     warnings: lines.filter(isWarning).map(line => line.replace(/^warning: /i, "")),
-    others: lines.filter(line => !isWarning(line)),
+    others: lines.filter(
+      line =>
+        !isWarning(line) &&
+        (Array.isArray(ran.result) || lines.length === 1 || line !== "the cluster would accept this"),
+    ),
   };
 }
 

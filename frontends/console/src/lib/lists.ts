@@ -66,7 +66,9 @@ export function useRestorePoints(name?: string): Answer<RestorePoint[]> {
     stamp,
     pace: name ? "record" : "list",
   });
-  if (!stores().length) return { data: [] };
+  // The command refuses a VM without restore points. That is only worth a warning if the VM should have one.
+  const hasNone = name && !stamp && ran?.result?.error?.code === "no-such";
+  if (!stores().length || hasNone) return { data: [] };
   // If one store cannot be read, the command lists the others and fails. The newest restore point may then be missing.
   return {
     data: Array.isArray(ran?.result) ? [...ran.result].sort((a, b) => b.at_ms - a.at_ms) : undefined,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What the cluster survives: a row for each node, and the other failures below them.
 import { useState } from "react";
+import { actionOf } from "../actions/mentions";
 import type { Survival } from "../api/cluster";
 import { addFence } from "../forms/fence";
-import { changeSetting } from "../forms/setting";
 import { useDetail } from "../lib/detail";
 import { isCurrent, model, nodeStates } from "../lib/model";
 import { count, duration, joined, some, when } from "../lib/words";
@@ -39,9 +39,8 @@ function verdictOf({ goes_on: goesOn, level, lost, back, late, back_ms: ms, part
 }
 
 function Remedy({ line }: { line: string }) {
-  const [, noun, verb, name] = line.split(" ");
-  if (noun === "settings") return <Buttons isQuiet of={[changeSetting(name, `Change ${name}`)]} />;
-  return noun === "fence" && verb === "add" ? <Buttons isQuiet of={[addFence()]} /> : <code>{line}</code>;
+  const action = line.includes(" fence add ") ? addFence() : actionOf(line.replace("clusterctl ", ""));
+  return action ? <Buttons isQuiet of={[action]} /> : <code>{line}</code>;
 }
 
 export const SurvivalTable = ({ name, rows }: { name: string; rows: Survival[] }) => (

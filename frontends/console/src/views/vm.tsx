@@ -6,6 +6,7 @@ import type { BriefVm, WholeVm } from "../api/vm";
 import { command, primary } from "../dialogs/inputs";
 import { Screen, whyClosed } from "../guest/screen";
 import { type Answer, useDetail } from "../lib/detail";
+import { model } from "../lib/model";
 import { person } from "../lib/words";
 import { Buttons } from "../ui/actions";
 import { Badge, Heading, Hint, Loaded, Loading, Notice, Panel, Tabs, Time } from "../ui/parts";
@@ -145,11 +146,13 @@ export function VmView({ vm, tab }: { vm: BriefVm; tab: string }) {
       {!isAboutEdit && <Notice tone={vm.op ? "busy" : "warn"}>{vm.detail}</Notice>}
       {whole && <Questions vm={whole} isHeldUp={Boolean(vm.detail)} />}
       {whole?.pending && vm.state !== "stopped" && <PendingEdit vm={whole} />}
-      {whole?.warnings.map(text => (
-        <Notice key={text} tone="warn">
-          {text}
-        </Notice>
-      ))}
+      {whole?.warnings
+        .filter(text => text !== model.problems[0]?.text)
+        .map(text => (
+          <Notice key={text} tone="warn">
+            {text}
+          </Notice>
+        ))}
       <Tabs name="VM" base={["vms", vm.name]} titles={TITLES} value={tab} />
       <Suspense key={tab} fallback={<Loading />}>
         <Tab vm={vm} tab={tab} answer={answer} />

@@ -103,14 +103,14 @@ export const RestorePoints = ({ name }: { name?: string }) => (
   </Loaded>
 );
 
-function Replicas({ vm: { name, site } }: { vm: WholeVm }) {
+function Replicas({ vm: { name, site, warnings } }: { vm: WholeVm }) {
   const peers = useDetail<Peer[]>({ do: "peers" }).data;
   return (
     <Panel
       title="Replicas at other sites"
       actions={peers && <Buttons of={[addReplica(name, peers), ...(site ? siteActions(name) : [])]} shown={1} />}
     >
-      <Notice tone="warn">{site?.problem}</Notice>
+      <Notice tone="warn">{!warnings.includes(site?.problem ?? "") && site?.problem}</Notice>
       <DataTable
         name="Replicas"
         rows={site?.replicas ?? []}
@@ -146,7 +146,6 @@ export function VmBackups({ vm }: { vm: WholeVm }) {
     <>
       <Panel title="Backups" actions={<Buttons of={actions} />}>
         <NoStore />
-        <Notice tone="warn">{backup?.problem}</Notice>
         {backup?.job && <Meter name={`Backup: ${backup.job.state}`} part={backup.job.done} whole={backup.job.total} />}
         <Facts
           of={{
