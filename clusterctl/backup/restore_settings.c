@@ -146,6 +146,25 @@ static bool settings_send(struct ctl *ctl, const char *vm, json_t *changes,
 			  &verdict, ret_error);
 }
 
+/*
+ * A point has the values of its VM's policy, after its tags. As settings, they would take the VM
+ * out of that policy.
+ */
+static bool policy_provides(struct ctl *ctl, const char *name, const char *key, const char *value)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	const char *field = strcmp(key, "backup") == 0	      ? "schedule"
+			    : strcmp(key, "backup_keep") == 0 ? "keep"
+			    : strcmp(key, "backup_to") == 0   ? "store"
+							      : NULL;
+	json_auto_t *vm = NULL;
+
+	return field && *value &&
+	       ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm, &error) &&
+	       *field_text(json_object_get(vm, "backup"), "policy") &&
+	       field_is(json_object_get(vm, "backup"), field, value);
+}
+
 json_t *restore_settings_apply(struct ctl *ctl, const char *vm, const json_t *changes)
 {
 	json_t *unset = json_array(), *change;
@@ -159,7 +178,8 @@ json_t *restore_settings_apply(struct ctl *ctl, const char *vm, const json_t *ch
 		/* A cluster that has not answered once would make each setting wait as long. */
 		if (answers) {
 			ctl_error_free(&error);
-			if (settings_send(ctl, vm, json_pack("[O]", change), &error))
+			if (policy_provides(ctl, vm, key, value) ||
+			    settings_send(ctl, vm, json_pack("[O]", change), &error))
 				continue;
 			answers = error.exit == EXIT_FAILED || error.exit == EXIT_NO_SUCH ||
 				  error.exit == EXIT_USAGE;

@@ -6,6 +6,12 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 
+static bool vm_is_exempt(const json_t *vm, const char *tag)
+{
+	return field_lists(json_object_get(vm, "tags"), tag) &&
+	       !*field_text(json_object_get(vm, "backup"), "schedule");
+}
+
 static void row_of_policy(struct table *table, const json_t *policy, void *context)
 {
 	const char *schedule = field_text(policy, "schedule"), *keep = field_text(policy, "keep");
@@ -19,7 +25,8 @@ static void row_of_policy(struct table *table, const json_t *policy, void *conte
 	table_cell(table, *keep || exempts ? keep : "default");
 	table_cell(table, *store || exempts ? store : "the first one");
 	json_array_foreach((const json_t *)context, i, vm)
-		count += field_is(json_object_get(vm, "backup"), "policy", tag);
+		count += exempts ? vm_is_exempt(vm, tag)
+				 : field_is(json_object_get(vm, "backup"), "policy", tag);
 	table_cellf(table, "%zu", count);
 }
 

@@ -217,7 +217,7 @@ static const struct cli_command commands[] = {
 		.run = cmd_backup_policy_list,
 		.brief = "list the backup schedules by tag",
 		.help = "Lists the backup policies, oldest first, with the number of VMs that "
-			"follow each.",
+			"each one backs up or exempts.",
 		.example = "  clusterctl backup-policy list",
 	},
 	{

@@ -26,7 +26,7 @@ static const struct {
 static bool is_inherited(const json_t *backup, const char *key)
 {
 	/* A released daemon does not tell them apart. */
-	if (!json_object_get(backup, "policy"))
+	if (!json_is_string(json_object_get(backup, "policy")))
 		return false;
 	return (strcmp(key, "backup") == 0 && *field_text(backup, "policy")) ||
 	       (strcmp(key, "backup_to") == 0 && !field_number(backup, "own_store")) ||

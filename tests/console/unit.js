@@ -66,6 +66,7 @@ test("a graph has gaps where nothing is known", () => {
 });
 
 test("a user is named without a number", () => assert.equal(person("stopped by alice(5001) via n1."), "stopped by alice."));
+test("another number in brackets stays", () => assert.equal(person("see clusterd(8)"), "see clusterd(8)"));
 
 test("a command for more VMs than a request holds", () =>
   assert.rejects(run(["vm", "start", Array.from({ length: 10000 }, (_, i) => `web${i}`).join()]), /limited to 64 KiB: select fewer/));

@@ -112,6 +112,7 @@ bool apply_vm_set_backup_to(struct apply *apply, Wire__Vm *vm, const char *value
 	if (*value && (!store || !store->for_backups))
 		return REFUSED(INVALID, MSG_BACKUP_NOT_A_STORE, value);
 	apply_backup_record(vm)->store = store ? store->id : 0;
+	vm->backup->held_store = 0;
 	if (store)
 		warn_of_same_server(apply, vm, store);
 	return true;
@@ -126,6 +127,7 @@ bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *val
 	if (*value && retention_parse(value, &retention) < 0)
 		return REFUSED(INVALID, MSG_BACKUP_KEEP_INVALID, RETENTION_POINTS_MAX, value);
 	record_text(&apply_backup_record(vm)->keep, value);
+	record_text(&vm->backup->held_keep, "");
 	/* The user does not see which retention takes the place of one that is cleared. */
 	if (!*value && vm->backup->last && apply_has(apply, FEATURE_BACKUP_POLICIES))
 		wider = retention_widen(before, backup_retention(apply->state, vm));
@@ -258,10 +260,10 @@ bool apply_store_release(struct apply *apply, const Wire__Volume *volume)
 		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
 		Wire__Vm *copy;
 
-		if (!vm->backup || vm->backup->store != volume->id)
+		if (backup_store_id(vm) != volume->id)
 			continue;
 		copy = apply_edit_vm(apply, vm->id);
-		copy->backup->store = 0;
+		copy->backup->store = copy->backup->held_store = 0;
 		apply_commit(apply, copy);
 	}
 	return true;

@@ -16,6 +16,7 @@
 #include "clusterd/core/state/apply_edit.h"
 #include "clusterd/core/vm/identity.h"
 #include "messages/backup.h"
+#include "messages/cluster.h"
 #include "messages/retention.h"
 #include "wire/message.h"
 
@@ -55,19 +56,20 @@ static bool vm_has_policy(const Wire__Vm *vm, const Wire__BackupPolicy *policy)
 }
 
 /* The VMs for which a change of policies has consequences that deserve a warning. */
-enum consequence { BACKUPS_END, RETENTION_LOWERED, RETENTION_ADOPTED, STORE_CHANGES, CONSEQUENCES };
+enum consequence {
+	BACKUPS_END, SCHEDULE_CHANGES, RETENTION_LOWERED, RETENTION_HELD, STORE_CHANGES,
+	CONSEQUENCES
+};
+enum { NAMED_MAX = 5 };
 struct consequences {
-	unsigned counts[CONSEQUENCES];
+	size_t counts[CONSEQUENCES];
 	struct buf names[CONSEQUENCES];
 };
 
 static void consequences_add(struct consequences *all, enum consequence kind, const Wire__Vm *vm)
 {
-	enum { NAMED_MAX = 3 };
-
-	if (all->counts[kind]++ <= NAMED_MAX)
-		buf_printf(&all->names[kind], "%s%s", all->names[kind].len ? ", " : "",
-			   all->counts[kind] > NAMED_MAX ? "..." : vm->name);
+	if (all->counts[kind]++ < NAMED_MAX)
+		buf_printf(&all->names[kind], "%s%s", all->names[kind].len ? ", " : "", vm->name);
 }
 
 /* Frees them. */
@@ -78,11 +80,15 @@ static void consequences_tell(struct consequences *all, struct apply *apply)
 	for (size_t kind = 0; kind < CONSEQUENCES; kind++) {
 		if (!all->counts[kind])
 			continue;
+		if (all->counts[kind] > NAMED_MAX)
+			buf_printf(&all->names[kind], MSG_CLUSTER_AND_MORE,
+				   all->counts[kind] - NAMED_MAX);
 		buf_append_str(&text, text.len ? "; " : "");
 		buf_printf(&text,
 			   kind == BACKUPS_END	       ? MSG_BACKUP_POLICY_ENDS
+			   : kind == SCHEDULE_CHANGES  ? MSG_BACKUP_POLICY_OTHER
 			   : kind == RETENTION_LOWERED ? MSG_BACKUP_POLICY_LOWERS
-			   : kind == RETENTION_ADOPTED ? MSG_BACKUP_POLICY_ADOPTED
+			   : kind == RETENTION_HELD    ? MSG_BACKUP_POLICY_HELD
 						       : MSG_BACKUP_POLICY_MOVES,
 			   buf_str(&all->names[kind]));
 		buf_free(&all->names[kind]);
@@ -90,43 +96,57 @@ static void consequences_tell(struct consequences *all, struct apply *apply)
 	snprintf(apply->warning, sizeof(apply->warning), "%s", buf_str(&text));
 }
 
-/* A tag that is removed by mistake must not cost a year of restore points. */
-static void vm_guard_points(struct apply *apply, const Wire__Vm *before, Wire__Vm *vm,
-			    struct consequences *all)
+static bool vm_follows(const Wire__Vm *vm, const char *tag)
 {
-	const Wire__BackupPolicy *old = backup_policy(before), *next = backup_policy(vm);
-	const char *keep = backup_retention(apply->state, before);
-	const char *usual = backup_retention(apply->state, &(Wire__Vm)WIRE__VM__INIT);
-	_cleanup_(freep) char *wider = retention_widen(keep, backup_retention(apply->state, vm));
-	bool leaves = old && (!next || strcmp(old->tag, next->tag) != 0);
-	bool has_own_keep = *before->backup->keep || *vm->backup->keep;
+	return backup_policy(vm) && strcmp(backup_policy(vm)->tag, tag) == 0;
+}
 
-	if (wider && leaves && !has_own_keep && strcmp(keep, usual) != 0) {
-		record_text(&vm->backup->keep, wider);
-		consequences_add(all, RETENTION_ADOPTED, vm);
-	} else if (wider) {
+/* Neither another hour nor a tag that is removed by mistake may cost a year of restore points. */
+static void vm_hold_retention(struct apply *apply, const Wire__Vm *before, Wire__Vm *vm,
+			      struct consequences *all)
+{
+	const char *usual = backup_retention(apply->state, &(Wire__Vm)WIRE__VM__INIT);
+	const char *keep = backup_retention(apply->state, before);
+	const Wire__BackupPolicy *old = backup_policy(before);
+	Wire__VmBackup *backup = vm->backup;
+	bool goes_on = *backup->held_keep && !vm_follows(vm, backup->held_from);
+	bool begins = old && !vm_follows(vm, old->tag) && (backup->last || *backup->schedule) &&
+		      strcmp(keep, old->keep) == 0 && strcmp(keep, usual) != 0;
+	_cleanup_(freep) char *wider = NULL;
+
+	record_text(&backup->held_keep, "");
+	wider = retention_widen(keep, backup_retention(apply->state, vm));
+	if (wider && !*backup->keep && (begins || goes_on)) {
+		record_text(&backup->held_keep, wider);
+		if (begins)
+			record_text(&backup->held_from, old->tag);
+		consequences_add(all, RETENTION_HELD, vm);
+	} else if (wider && backup->last) {
 		consequences_add(all, RETENTION_LOWERED, vm);
 	}
-	if (!vm->backup->store &&
-	    backup_store(apply->state, vm) != backup_store(apply->state, before))
-		consequences_add(all, STORE_CHANGES, vm);
 }
 
 static void vm_take_policy(struct apply *apply, Wire__Vm *vm, const Wire__BackupPolicy *policy,
 			   struct consequences *all)
 {
 	const Wire__Vm *before = vm->id == apply->index ? NULL : state_vm(apply->state, vm->id);
+	const Wire__BackupPolicy *old = before ? backup_policy(before) : NULL;
 	Wire__VmBackup *backup = apply_backup_record(vm);
 
-	/* A VM that only gets another hour is not meant to change its store. */
-	if (before && *backup->schedule)
-		backup->store = backup_store_id(vm);
 	record_message((ProtobufCMessage **)&backup->policy, policy ? &policy->base : NULL);
 	apply_backup_reschedule(apply, vm, before ? backup_schedule(before) : "");
-	if (before && !*backup_schedule(vm))
+	if (!before)
+		return;
+	backup->held_store = old && !policy && !backup->store ? old->store : 0;
+	vm_hold_retention(apply, before, vm, all);
+	if (!*backup_schedule(vm))
 		consequences_add(all, BACKUPS_END, vm);
-	if (before && backup->last)
-		vm_guard_points(apply, before, vm, all);
+	if (old && policy && !vm_follows(vm, old->tag) &&
+	    strcmp(old->schedule, policy->schedule) != 0)
+		consequences_add(all, SCHEDULE_CHANGES, vm);
+	if (backup->last && !backup->store &&
+	    backup_store(apply->state, vm) != backup_store(apply->state, before))
+		consequences_add(all, STORE_CHANGES, vm);
 }
 
 void apply_backup_follow_policy(struct apply *apply, Wire__Vm *vm)
@@ -155,8 +175,8 @@ void apply_backup_follow_policy(struct apply *apply, Wire__Vm *vm)
 
 /* ------------------------------------------------------------------ the list of policies */
 
-/* Returns how many VMs follow the policy for that tag afterwards. */
-static int vms_follow(struct apply *apply, const char *tag)
+/* Returns how many VMs follow the policy for that tag afterwards, or are exempt by it. */
+static int vms_follow(struct apply *apply, const char *tag, bool exempts)
 {
 	struct consequences all = { 0 };
 	int covered = 0;
@@ -166,7 +186,10 @@ static int vms_follow(struct apply *apply, const char *tag)
 		const Wire__BackupPolicy *policy = policy_for(state_cluster(apply->state), stored);
 		Wire__Vm *vm;
 
-		covered += policy && strcmp(policy->tag, tag) == 0;
+		if (policy)
+			covered += strcmp(policy->tag, tag) == 0;
+		else if (exempts && !(stored->backup && *stored->backup->schedule))
+			covered += text_list_has(stored->tags, tag);
 		if (vm_has_policy(stored, policy))
 			continue;
 		vm = state_open(apply->state, WIRE__TABLE__TABLE_VM, stored->id);
@@ -246,7 +269,7 @@ void apply_backup_policy_set(struct apply *apply)
 	const Wire__BackupPolicySet *set = apply->command->backup_policy_set;
 	Wire__Cluster *cluster = apply_edit_cluster(apply);
 	size_t at = 0;
-	bool is_same;
+	bool is_same, exempts;
 	int count;
 
 	while (at < cluster->n_backup_policies &&
@@ -256,9 +279,11 @@ void apply_backup_policy_set(struct apply *apply)
 		return;
 	is_same = wire_equal(&cluster->base, &state_cluster(apply->state)->base);
 	apply_commit(apply, cluster);
-	count = vms_follow(apply, set->tag);
-	if (!set->remove && *cluster->backup_policies[at]->schedule)
-		snprintf(apply->text, sizeof(apply->text), MSG_BACKUP_POLICY_COVERS, count,
+	exempts = !set->remove && !*cluster->backup_policies[at]->schedule;
+	count = vms_follow(apply, set->tag, exempts);
+	if (!set->remove)
+		snprintf(apply->text, sizeof(apply->text),
+			 exempts ? MSG_BACKUP_POLICY_EXEMPTS : MSG_BACKUP_POLICY_COVERS, count,
 			 set->tag);
 	if (!is_same)
 		apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "cluster",

@@ -56,13 +56,15 @@ const char *backup_keep(const Wire__Vm *vm)
 {
 	if (vm->backup && *vm->backup->keep)
 		return vm->backup->keep;
+	if (vm->backup && *vm->backup->held_keep)
+		return vm->backup->held_keep;
 	return backup_policy(vm) ? backup_policy(vm)->keep : "";
 }
 
 uint64_t backup_store_id(const Wire__Vm *vm)
 {
-	if (vm->backup && vm->backup->store)
-		return vm->backup->store;
+	if (vm->backup && (vm->backup->store || vm->backup->held_store))
+		return vm->backup->store ?: vm->backup->held_store;
 	return backup_policy(vm) ? backup_policy(vm)->store : 0;
 }
 

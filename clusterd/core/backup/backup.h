@@ -63,7 +63,7 @@ bool backup_skips(const Wire__Vm *vm, const Wire__Disk *disk);
 enum { BACKUP_POLICIES_MAX = 64 };
 /* The policy that the VM follows; NULL: none. */
 const Wire__BackupPolicy *backup_policy(const Wire__Vm *vm);
-/* These return the VM's own setting, else that of its policy, else "" or 0. */
+/* These return the VM's own setting, else that of its former or present policy, else "" or 0. */
 const char *backup_schedule(const Wire__Vm *vm);
 const char *backup_keep(const Wire__Vm *vm);
 uint64_t backup_store_id(const Wire__Vm *vm);

@@ -52,7 +52,8 @@ export const label = (name: string): string =>
   );
 
 /** "alice(5001) via n1" becomes "alice". */
-export const person = (who: string): string => who.replace(/(\w)\(\d+\)( via [\w.-]*\w)?/, "$1");
+export const person = (who: string): string =>
+  who.replace(/(\w)\(\d+\) via [\w.-]*\w/, "$1").replace(/((?:^|\bby )[\w.@-]+)\(\d+\)/, "$1");
 
 /** A setting cannot contain a newline or a tab, so notes are stored with Unicode's line separator. */
 export const notesWord = (text: string): string => text.replaceAll("\n", "\u2028").replaceAll("\t", " ");

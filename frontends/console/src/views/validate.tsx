@@ -136,7 +136,9 @@ export function ValidateView() {
       />
       {own && (
         <Panel>
-          <Folded title={`All ${own.checks.length} checks of your run at ${when(own.atMs)}, including skipped ones`}>
+          <Folded
+            title={`All ${own.checks.length} checks of your run at ${when(own.atMs)}, including those without a result`}
+          >
             <Checks name="Checks" checks={own.checks} />
           </Folded>
         </Panel>

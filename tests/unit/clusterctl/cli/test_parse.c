@@ -183,8 +183,8 @@ static void test_bad(void)
 		{ "show web1",
 		  "did you mean 'operation show', 'vm show', 'node show', 'volume show', 'incident "
 		  "show', …?\n" },
-		{ "list", "did you mean 'operation list', 'vm list', 'node list', 'volume list', "
-			  "'image list', …?\n" },
+		{ "list", "did you mean 'operation list', 'vm list', 'backup-policy list', "
+			  "'node list', 'volume list', …?\n" },
 		{ "node maintenance n1",
 		  "unknown command 'node maintenance'; did you mean 'node drain NAME'?\n"
 		  "It moves all VMs off the node." },

@@ -99,8 +99,16 @@ static void test_retention(void)
 	set(world, "prod", "keep", "6m");
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_BACKUP_POLICY_LOWERS), 1);
 	world_set(world, VM, "tags", "");
-	CU_ASSERT(said_has(world_verdict(world)->warning, SAID(MSG_BACKUP_POLICY_ADOPTED)));
+	CU_ASSERT(said_has(world_verdict(world)->warning, SAID(MSG_BACKUP_POLICY_HELD)));
 	CU_ASSERT_STRING_EQUAL(retention(world), "3,7d,4w,6m");
+	CU_ASSERT(said_has(world_verdict(world)->warning, SAID(MSG_BACKUP_POLICY_OTHER)));
+	CU_ASSERT_STRING_EQUAL(world_vm(world, VM)->backup->keep, "");
+	set(world, "*", "keep", "1y");
+	CU_ASSERT_STRING_EQUAL(retention(world), "3,7d,4w,6m,1y");
+	set(world, "*", "keep", "");
+	world_set(world, VM, "tags", "prod");
+	CU_ASSERT_STRING_EQUAL(retention(world), "6m");
+	world_set(world, VM, "tags", "");
 	CU_ASSERT_STRING_EQUAL(schedule_after(world, "backup_keep", ""), "01:00");
 	CU_ASSERT(said_has(world_verdict(world)->warning, SAID(MSG_BACKUP_POLICY_LOWERS)));
 	CU_ASSERT_STRING_EQUAL(retention(world), "3,7d,4w");
