@@ -558,17 +558,24 @@ static void carry_out_whole(struct apply *apply)
 		tell_broken(apply);
 }
 
-static Wire__Verdict *verdict_of(const struct apply *apply)
+static char *verdict_text(const struct apply *apply, const char *given)
 {
-	Wire__Verdict verdict = WIRE__VERDICT__INIT;
-	_cleanup_(freep) char *text = record_keep_text(apply->text, feature_level(apply->state));
+	char *text = record_keep_text(given, feature_level(apply->state));
 
 	text[wire_text_fit(text, WIRE_TEXT_MAX)] = '\0';
 	wire_text_repair(text);
+	return text;
+}
+
+static Wire__Verdict *verdict_of(const struct apply *apply)
+{
+	Wire__Verdict verdict = WIRE__VERDICT__INIT;
+	_cleanup_(freep) char *text = verdict_text(apply, apply->text), *warning = NULL;
+
 	verdict.code = apply->code;
 	verdict.text = text;
-	if (apply->code == WIRE__VERDICT__CODE__OK)
-		verdict.warning = (char *)apply->warning;
+	if (apply->code == WIRE__VERDICT__CODE__OK && *apply->warning)
+		verdict.warning = warning = verdict_text(apply, apply->warning);
 	verdict.op = apply->op;
 	verdict.id = apply->id;
 	return record_copy(&verdict.base);

@@ -18,6 +18,7 @@
 #include "messages/backup.h"
 #include "messages/cluster.h"
 #include "messages/retention.h"
+#include "wire/limits.h"
 #include "wire/message.h"
 
 #define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
@@ -60,15 +61,17 @@ enum consequence {
 	BACKUPS_END, SCHEDULE_CHANGES, RETENTION_LOWERED, RETENTION_HELD, STORE_CHANGES,
 	CONSEQUENCES
 };
-enum { NAMED_MAX = 5 };
 struct consequences {
-	size_t counts[CONSEQUENCES];
+	size_t unnamed[CONSEQUENCES];
 	struct buf names[CONSEQUENCES];
 };
 
 static void consequences_add(struct consequences *all, enum consequence kind, const Wire__Vm *vm)
 {
-	if (all->counts[kind]++ < NAMED_MAX)
+	/* All consequences must fit into one warning. */
+	if (all->names[kind].len + strlen(vm->name) > WIRE_NAME_MAX)
+		all->unnamed[kind]++;
+	else
 		buf_printf(&all->names[kind], "%s%s", all->names[kind].len ? ", " : "", vm->name);
 }
 
@@ -78,11 +81,10 @@ static void consequences_tell(struct consequences *all, struct apply *apply)
 	_cleanup_(buf_free) struct buf text = { 0 };
 
 	for (size_t kind = 0; kind < CONSEQUENCES; kind++) {
-		if (!all->counts[kind])
+		if (!all->names[kind].len)
 			continue;
-		if (all->counts[kind] > NAMED_MAX)
-			buf_printf(&all->names[kind], MSG_CLUSTER_AND_MORE,
-				   all->counts[kind] - NAMED_MAX);
+		if (all->unnamed[kind])
+			buf_printf(&all->names[kind], MSG_CLUSTER_AND_MORE, all->unnamed[kind]);
 		buf_append_str(&text, text.len ? "; " : "");
 		buf_printf(&text,
 			   kind == BACKUPS_END	       ? MSG_BACKUP_POLICY_ENDS

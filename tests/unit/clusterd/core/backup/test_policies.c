@@ -133,6 +133,22 @@ static void test_store(void)
 	world_free(world);
 }
 
+static void test_many_names(void)
+{
+	struct world *world = world_for_policies();
+	char name[64];
+
+	set(world, "*", "schedule", "02:00");
+	for (int i = 0; i < 20; i++) {
+		snprintf(name, sizeof(name), "v%062d", i);
+		world_add_vm(world, name, 16);
+	}
+	CU_ASSERT_STRING_EQUAL(drop(world, "*"), "");
+	CU_ASSERT(said_has(world_verdict(world)->warning,
+			   SAID(MSG_BACKUP_POLICY_ENDS, MSG_CLUSTER_AND_MORE)));
+	world_free(world);
+}
+
 static void test_refusals(void)
 {
 	struct world *world = world_with_images();
@@ -158,4 +174,4 @@ static void test_refusals(void)
 
 UNIT_MAIN("core/backup/policies", { "tagged later", test_tagged_later },
 	  { "precedence", test_precedence }, { "retention", test_retention },
-	  { "store", test_store }, { "refusals", test_refusals })
+	  { "store", test_store }, { "many names", test_many_names }, { "refusals", test_refusals })
