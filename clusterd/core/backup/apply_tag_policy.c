@@ -75,7 +75,7 @@ static void consequences_add(struct consequences *all, enum consequence kind, co
 		buf_printf(&all->names[kind], "%s%s", all->names[kind].len ? ", " : "", vm->name);
 }
 
-/* Frees them. */
+/* The consequences become the warning of the command, and are freed. */
 static void consequences_tell(struct consequences *all, struct apply *apply)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };

@@ -436,6 +436,7 @@ static void test_itself(void)
 				    SETS("web1", "owners", "n7", OK("{}")),
 				    SETS("web1", "max_blackout", "2s", OK("{}")),
 				    SETS("web1", "apart", "db", OK("{}")),
+				    ASKS("vm", VM("web1", UUID)),
 				    SETS("web1", "backup", "02:00", OK("{}")) },
 			.err = "no node has the bridge br9");
 	CU_ASSERT(has("@/data1/web1/vda.raw", "left over"));
