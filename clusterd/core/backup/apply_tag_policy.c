@@ -112,8 +112,9 @@ static void vm_hold_retention(struct apply *apply, const Wire__Vm *before, Wire_
 	const Wire__BackupPolicy *old = backup_policy(before);
 	Wire__VmBackup *backup = vm->backup;
 	bool goes_on = *backup->held_keep && !vm_follows(vm, backup->held_from);
-	bool begins = old && !vm_follows(vm, old->tag) && (backup->last || *backup->schedule) &&
-		      strcmp(keep, old->keep) == 0 && strcmp(keep, usual) != 0;
+	/* A VM without a last backup holds it too, because a restored VM has earlier points. */
+	bool begins = old && !vm_follows(vm, old->tag) && strcmp(keep, old->keep) == 0 &&
+		      strcmp(keep, usual) != 0;
 	_cleanup_(freep) char *wider = NULL;
 
 	record_text(&backup->held_keep, "");

@@ -93,6 +93,9 @@ static void test_retention(void)
 	set(world, "prod", "schedule", "02:00");
 	set(world, "prod", "keep", "12m");
 	world_set(world, VM, "tags", "prod");
+	world_set(world, VM, "tags", "");
+	CU_ASSERT_STRING_EQUAL(retention(world), "3,7d,4w,12m");
+	world_set(world, VM, "tags", "prod");
 	back_up(world);
 	pass_minutes(world, 1);
 	CU_ASSERT_STRING_EQUAL(retention(world), "12m");
