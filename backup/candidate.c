@@ -5,6 +5,7 @@
 
 #include "backup/chain.h"
 #include "backup/pin.h"
+#include "base/mem.h"
 
 uint64_t backup_local_seconds(uint64_t at_ms)
 {
@@ -38,4 +39,65 @@ void backup_candidates_keep_checked(const struct backup_catalogue *catalogue, ui
 			return;
 		}
 	}
+}
+
+const char *backup_point_retention(const struct backup_point *point)
+{
+	/* A point records no default, but its block sums show that the feature level was 3. */
+	const char *usual = point->has_block_sums ? RETENTION_DEFAULT_LEVEL_3 : RETENTION_DEFAULT;
+
+	return backup_point_setting(point, "backup_keep") ?: usual;
+}
+
+void backup_need_add(struct backup_need *need, const char *keep)
+{
+	_cleanup_(freep) char *before = need->keep;
+
+	need->keep = retention_widen(before ?: keep, keep) ?: mem_strdup(keep);
+	need->overflows |= !retention_covers(need->keep, keep);
+}
+
+void backup_need_add_points(struct backup_need *need, const struct backup_catalogue *catalogue)
+{
+	const char *complete = NULL;
+
+	for (size_t i = catalogue->n; i-- > 0;) {
+		const struct backup_point *point = catalogue->points[i];
+
+		if (point->flaw || *point->from)
+			continue;
+		need->has_backup |= !point->for_replica;
+		if (complete && !backup_point_is_foreign(point, complete))
+			continue;
+		backup_need_add(need, backup_point_retention(point));
+		if (backup_point_setting(point, "backup_keep") &&
+		    !backup_point_setting(point, "keep_by_policy"))
+			complete = point->cluster;
+	}
+}
+
+/* Both ids are positions in a log, but a point that names no cluster may be of an earlier one. */
+static bool precedes(const struct backup_point *point, const struct backup_vm_record *vm)
+{
+	return vm->id && !point->flaw &&
+	       (point->job < vm->id || (!*point->cluster && point->at_ms < vm->born_ms));
+}
+
+const char *backup_candidates_keep_earlier(const struct backup_catalogue *catalogue,
+					   const struct backup_vm_record *vm,
+					   struct backup_candidate *candidates)
+{
+	const char *longer = NULL;
+	bool has_saved = false;
+
+	for (size_t i = catalogue->n; i-- > 0;) {
+		const struct backup_point *point = catalogue->points[i];
+
+		if (!longer && !candidates[i].is_foreign && precedes(point, vm) &&
+		    !retention_covers(vm->keep, backup_point_retention(point)))
+			longer = backup_point_retention(point);
+		if (longer && !point->flaw && !candidates[i].is_kept)
+			has_saved = candidates[i].is_kept = true;
+	}
+	return has_saved ? longer : NULL;
 }

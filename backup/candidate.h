@@ -19,4 +19,37 @@ struct backup_candidate backup_candidate_of(const struct backup_point *point, co
 void backup_candidates_keep_checked(const struct backup_catalogue *catalogue, uint64_t unchecked,
 				    struct backup_candidate *candidates);
 
+/* Returns the retention that the VM had when the point was made. */
+const char *backup_point_retention(const struct backup_point *point);
+
+/* A need is the retention on which some points depend. It begins as all zero. */
+struct backup_need {
+	char *keep;	 /* for free(); NULL: nothing was added */
+	bool overflows;	 /* a retention was left out, because of RETENTION_POINTS_MAX */
+	bool has_backup; /* not all points are for a replica */
+};
+
+void backup_need_add(struct backup_need *need, const char *keep);
+/*
+ * Adds the retentions of the points that were not received, from the newest back to one that the VM
+ * set itself: that one has applied to all older points of its cluster.
+ */
+void backup_need_add_points(struct backup_need *need, const struct backup_catalogue *catalogue);
+
+struct backup_vm_record {
+	uint64_t id;	  /* 0: the VM sets backup_keep itself, which applies to all points */
+	uint64_t born_ms; /* of its cluster */
+	const char *keep; /* its retention */
+};
+
+/*
+ * A VM that was removed may return under a policy or a default that keeps less, although nobody
+ * chose that for its points. This keeps the newest point that is older than the record and was made
+ * with a longer retention, and all older points. It returns that retention if it has saved a point,
+ * or else NULL.
+ */
+const char *backup_candidates_keep_earlier(const struct backup_catalogue *catalogue,
+					   const struct backup_vm_record *vm,
+					   struct backup_candidate *candidates);
+
 #endif

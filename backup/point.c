@@ -125,20 +125,22 @@ struct backup_disk *backup_point_disk_of(const struct backup_point *point,
 	return NULL;
 }
 
+const char *backup_point_setting(const struct backup_point *point, const char *key)
+{
+	for (size_t i = 0; i < point->n_settings; i++)
+		if (strcmp(point->settings[i].key, key) == 0)
+			return point->settings[i].value;
+	return NULL;
+}
+
 bool backup_point_may_be_scheduled(const struct backup_point *point)
 {
-	for (size_t i = 0; !point->by_hand && !point->for_replica && i < point->n_settings; i++)
-		if (strcmp(point->settings[i].key, "backup") == 0)
-			return true;
-	return false;
+	return !point->by_hand && !point->for_replica && backup_point_setting(point, "backup");
 }
 
 bool backup_point_is_partial(const struct backup_point *point)
 {
-	for (size_t i = 0; i < point->n_settings; i++)
-		if (strcmp(point->settings[i].key, "partial") == 0)
-			return true;
-	return false;
+	return backup_point_setting(point, "partial");
 }
 
 uint64_t backup_point_bytes(const struct backup_point *point)

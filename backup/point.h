@@ -133,6 +133,7 @@ void backup_point_free(struct backup_point *point);
 DEFINE_CLEANUP(struct backup_point *, backup_point_free);
 
 /* NULL: it has none of that name. */
+const char *backup_point_setting(const struct backup_point *point, const char *key);
 struct backup_disk *backup_point_disk(const struct backup_point *point, const char *target);
 struct backup_file *backup_point_file(const struct backup_point *point, const char *name);
 struct backup_file *backup_point_image(const struct backup_point *point, const char *target);

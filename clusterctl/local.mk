@@ -11,6 +11,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/disk_server.h \
 	%D%/backup/passphrase.c \
 	%D%/backup/passphrase.h \
+	%D%/backup/restore_retention.c \
+	%D%/backup/restore_retention.h \
 	%D%/backup/restore_salvage.c \
 	%D%/backup/unlock.c \
 	%D%/backup/unlock.h \

@@ -86,10 +86,13 @@ static void remove_unkept(struct backup_work *work, const char *vm_path,
 	_cleanup_(freep) struct backup_candidate *candidates =
 		mem_new_array(struct backup_candidate, catalogue->n);
 	_cleanup_(buf_free) struct buf why = { 0 };
+	const struct backup_vm_record vm = { work->order->vm_id, work->order->born_ms,
+					     work->order->keep };
 
 	choose(work, catalogue, retention, candidates);
 	keep_pinned(work, vm_path, catalogue, candidates);
 	backup_candidates_keep_checked(catalogue, work->unchecked, candidates);
+	backup_candidates_keep_earlier(catalogue, &vm, candidates);
 	if (work->order->frequent)
 		backup_keep_defer(candidates, catalogue->n);
 	for (size_t i = 0; i < catalogue->n; i++)

@@ -10,9 +10,29 @@
 #include "clusterctl/backup/store_watch.h"
 #include "process/clock.h"
 
-static void list_unkept(const struct backup_catalogue *catalogue, const json_t *backup,
-			const char *cluster, struct argv *names)
+static void keep_earlier(const struct backup_catalogue *catalogue, const json_t *vm,
+			 const json_t *cluster, struct backup_candidate *candidates)
 {
+	const json_t *backup = json_object_get(vm, "backup");
+	/* A daemon that lacks this field lacks the rule, too. */
+	bool applies = json_object_get(backup, "own_keep") && !*field_text(backup, "own_keep");
+	const struct backup_vm_record record = { applies ? (uint64_t)field_number(vm, "id") : 0,
+						 (uint64_t)field_number(cluster, "born_ms"),
+						 field_text(backup, "keep") };
+	const char *longer = backup_candidates_keep_earlier(catalogue, &record, candidates);
+
+	if (longer)
+		ctl_say("Earlier restore points of %s do not expire, because its retention was %s "
+			"then and is %s now. To let them expire, run clusterctl vm set %s "
+			"backup_keep=...",
+			field_text(vm, "name"), longer, record.keep, field_text(vm, "name"));
+}
+
+static void list_unkept(const struct backup_catalogue *catalogue, const json_t *vm,
+			const json_t *cluster, struct argv *names)
+{
+	const char *uuid = field_text(cluster, "uuid");
+	const json_t *backup = json_object_get(vm, "backup");
 	_cleanup_(freep) struct backup_candidate *candidates =
 		mem_new_array(struct backup_candidate, catalogue->n + 1);
 	uint64_t job = (uint64_t)field_number(json_object_get(backup, "job"), "id");
@@ -26,18 +46,19 @@ static void list_unkept(const struct backup_catalogue *catalogue, const json_t *
 	for (size_t i = first; i < n; i++) {
 		/* The backup was quicker, and its answer names what it has removed. */
 		if (job && catalogue->points[i]->job == job &&
-		    !backup_point_is_foreign(catalogue->points[i], cluster))
+		    !backup_point_is_foreign(catalogue->points[i], uuid))
 			return;
-		candidates[i] = backup_candidate_of(catalogue->points[i], cluster);
+		candidates[i] = backup_candidate_of(catalogue->points[i], uuid);
 	}
 	candidates[n] = (struct backup_candidate){ backup_local_seconds(clock_wall_ms()), true };
 	backup_keep_choose(&retention, candidates + first, n + 1 - first);
+	keep_earlier(catalogue, vm, cluster, candidates);
 	for (size_t i = first; i < n; i++)
 		if (!candidates[i].is_kept)
 			argv_add(names, catalogue->points[i]->name);
 }
 
-static void read_unkept(struct ctl *ctl, const json_t *vm, const char *store, const char *cluster,
+static void read_unkept(struct ctl *ctl, const json_t *vm, const char *store, const json_t *cluster,
 			struct argv *names)
 {
 	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) =
@@ -50,7 +71,7 @@ static void read_unkept(struct ctl *ctl, const json_t *vm, const char *store, co
 	if (backup_store_list(store, &vms, &why) == 0 &&
 	    (found = backup_vms_find(&vms, field_text(vm, "uuid"))) &&
 	    backup_catalogue_read(found->path, &catalogue, &why) == 0)
-		list_unkept(&catalogue, json_object_get(vm, "backup"), cluster, names);
+		list_unkept(&catalogue, vm, cluster, names);
 }
 
 static void say_unkept(const json_t *vm, const struct argv *names, bool is_plan)
@@ -89,7 +110,7 @@ void forecast_removals(struct ctl *ctl, const char *name)
 		if (field_is(volume, "name", field_text(backup, "store")) &&
 		    store_answers(field_text(volume, "target"), &ignored))
 			read_unkept(ctl, vm, field_text(volume, "target"),
-				    field_text(json_object_get(status, "cluster"), "uuid"), &names);
+				    json_object_get(status, "cluster"), &names);
 	if (names.count)
 		say_unkept(vm, &names, is_plan);
 }

@@ -111,15 +111,15 @@ static bool may_be_set(const json_t *vm, const struct setting_default *row)
 	       (json_string_length(value) && !field_is(record, row->field, row->value));
 }
 
-static bool has_change(const json_t *changes, const char *key)
+json_t *restore_settings_find(const json_t *changes, const char *key)
 {
-	const json_t *change;
+	json_t *change;
 	size_t i;
 
 	json_array_foreach(changes, i, change)
 		if (field_is(change, "key", key))
-			return true;
-	return false;
+			return change;
+	return NULL;
 }
 
 json_t *restore_settings_cleared(const json_t *vm, const json_t *changes)
@@ -127,7 +127,8 @@ json_t *restore_settings_cleared(const json_t *vm, const json_t *changes)
 	json_t *cleared = json_array();
 
 	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++)
-		if (may_be_set(vm, &defaults[i]) && !has_change(changes, defaults[i].key))
+		if (may_be_set(vm, &defaults[i]) &&
+		    !restore_settings_find(changes, defaults[i].key))
 			json_array_append_new(cleared,
 					      json_pack("{s:s,s:s}", "key", defaults[i].key,
 							"value", defaults[i].value));

@@ -11,6 +11,8 @@
  * says what is left out.
  */
 json_t *restore_settings_choose(const json_t *settings, bool is_copy, bool is_foreign);
+/* NULL: no change has that key. */
+json_t *restore_settings_find(const json_t *changes, const char *key);
 
 /*
  * A point names no setting that has its default. Returns the changes that bring those back to it

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "clusterctl/backup/restore.h"
 #include "clusterctl/backup/restore_device.h"
+#include "clusterctl/backup/restore_retention.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/import/admission.h"
@@ -450,6 +451,7 @@ int restore_as_vm(struct restore *restore)
 					  !domain_path_on_volume(restore->found.point->path,
 								 import->home.volumes,
 								 import->home.volumes_n, NULL));
+	restore_retention_widen(restore, changes);
 	/* ha decides which definitions the cluster takes. */
 	more = json_pack("{s:s,s:b,s:b}", "wanted", "stopped", "keep_names", false, "ha",
 			 !field_is(restore->settings, "ha", "no"));

@@ -91,10 +91,7 @@ static json_t *point_json(const struct stored_vm *vm, const struct backup_point 
 	json_object_set_new(row, "in_cluster", json_boolean(vm->is_in_cluster));
 	json_object_set_new(row, "pinned", json_boolean(pin.is_pinned));
 	set_clean_text(row, "note", pin.note);
-	set_clean_text(row, "skipped", "");
-	for (size_t i = 0; i < point->n_settings; i++)
-		if (strcmp(point->settings[i].key, "backup_skip") == 0)
-			set_clean_text(row, "skipped", point->settings[i].value);
+	set_clean_text(row, "skipped", backup_point_setting(point, "backup_skip") ?: "");
 	set_clean_text(row, "vm", vm->name);
 	set_clean_text(row, "uuid", vm->uuid);
 	set_clean_text(row, "store", vm->store);

@@ -5,6 +5,7 @@
 
 #include "api/json_field.h"
 #include "base/mem.h"
+#include "clusterctl/backup/restore_retention.h"
 #include "clusterctl/backup/restore_settings.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/site/bridges.h"
@@ -167,8 +168,10 @@ json_t *arrival_settings(const struct arrival *arrival, const struct copy *copy,
 						   own, cli_has(&arrival->call, "as") };
 	_cleanup_(json_decrefp) json_t *settings =
 		peer_settings_choose(arrival->restore.settings, &scene);
+	json_t *changes = restore_settings_choose(settings, scene.is_test, false);
 
-	return restore_settings_choose(settings, scene.is_test, false);
+	restore_retention_take_over(&arrival->restore, copy->store, own, changes);
+	return changes;
 }
 
 /* ha decides which definitions the cluster takes. */

@@ -446,7 +446,11 @@ static bool take_side(const struct takeover *takeover, json_t *verdict,
 	json_t *settings = json_object_get(note, "settings");
 	_cleanup_(json_decrefp) json_t *changes =
 		takeover->vm ? restore_settings_cleared(takeover->vm, settings) : json_array();
+	json_t *keep = restore_settings_find(settings, "backup_keep");
 
+	/* The other changes may bring a policy that keeps less, and this process may be killed. */
+	if (keep && old_vm(takeover))
+		json_array_insert(changes, 0, keep);
 	/* The way back needs the points that both sites have. */
 	json_array_append_new(changes, json_pack("{s:s,s:s}", "key", "backup_to", "value",
 						 copy->store));

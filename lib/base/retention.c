@@ -59,3 +59,10 @@ char *retention_widen(const char *before, const char *after)
 		return NULL;
 	return mem_strdup(retention_parse(buf_str(&text), &next) == 0 ? buf_str(&text) : before);
 }
+
+bool retention_covers(const char *wide, const char *narrow)
+{
+	_cleanup_(freep) char *wider = retention_widen(narrow, wide);
+
+	return !wider;
+}

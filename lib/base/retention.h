@@ -7,9 +7,12 @@
 #ifndef BASE_RETENTION_H
 #define BASE_RETENTION_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define RETENTION_DEFAULT "7d,4w"
+/* Without the count, a second backup by hand would remove the first one of that day. */
+#define RETENTION_DEFAULT_LEVEL_3 "3," RETENTION_DEFAULT
 
 enum retention_unit {
 	RETENTION_LAST, RETENTION_HOURS, RETENTION_DAYS, RETENTION_WEEKS, RETENTION_MONTHS,
@@ -31,5 +34,7 @@ int retention_parse(const char *text, struct retention *ret);
  * NULL: `after` already keeps all that `before` does.
  */
 char *retention_widen(const char *before, const char *after);
+/* Whether `wide` keeps all that `narrow` does. It is also true if one of them is not valid. */
+bool retention_covers(const char *wide, const char *narrow);
 
 #endif

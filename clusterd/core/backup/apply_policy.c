@@ -129,7 +129,7 @@ bool apply_vm_set_backup_keep(struct apply *apply, Wire__Vm *vm, const char *val
 	record_text(&apply_backup_record(vm)->keep, value);
 	record_text(&vm->backup->held_keep, "");
 	/* The user does not see which retention takes the place of one that is cleared. */
-	if (!*value && vm->backup->last && apply_has(apply, FEATURE_BACKUP_POLICIES))
+	if (!*value && backup_may_have_points(vm) && apply_has(apply, FEATURE_BACKUP_POLICIES))
 		wider = retention_widen(before, backup_retention(apply->state, vm));
 	if (wider)
 		snprintf(apply->warning, sizeof(apply->warning), MSG_BACKUP_POLICY_LOWERS,

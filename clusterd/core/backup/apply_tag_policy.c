@@ -124,7 +124,7 @@ static void vm_hold_retention(struct apply *apply, const Wire__Vm *before, Wire_
 		if (begins)
 			record_text(&backup->held_from, old->tag);
 		consequences_add(all, RETENTION_HELD, vm);
-	} else if (wider && backup->last) {
+	} else if (wider && backup_may_have_points(vm)) {
 		consequences_add(all, RETENTION_LOWERED, vm);
 	}
 }

@@ -86,12 +86,16 @@ bool backup_skips(const Wire__Vm *vm, const Wire__Disk *disk)
 	return vm->backup && text_list_has(vm->backup->skip, disk->target);
 }
 
-/* Without the count, a second backup by hand would remove the first one of that day. */
+bool backup_may_have_points(const Wire__Vm *vm)
+{
+	return vm->backup && (vm->backup->last || (vm->site && vm->site->term));
+}
+
 const char *backup_retention(const struct state *state, const Wire__Vm *vm)
 {
 	if (*backup_keep(vm))
 		return backup_keep(vm);
-	return feature_level(state) >= FEATURE_KEEP_LAST ? "3," RETENTION_DEFAULT
+	return feature_level(state) >= FEATURE_KEEP_LAST ? RETENTION_DEFAULT_LEVEL_3
 							 : RETENTION_DEFAULT;
 }
 

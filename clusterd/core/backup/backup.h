@@ -67,6 +67,8 @@ const Wire__BackupPolicy *backup_policy(const Wire__Vm *vm);
 const char *backup_schedule(const Wire__Vm *vm);
 const char *backup_keep(const Wire__Vm *vm);
 uint64_t backup_store_id(const Wire__Vm *vm);
+/* A takeover forgets the last point, although the store still has the earlier ones. */
+bool backup_may_have_points(const Wire__Vm *vm);
 /* As backup_keep(), or the default. */
 const char *backup_retention(const struct state *state, const Wire__Vm *vm);
 /* Where the VM's next job writes. */

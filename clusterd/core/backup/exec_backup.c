@@ -144,6 +144,8 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_setting(order, "backup_to", store && backup_store_id(vm) ? store->name : NULL);
 	add_setting(order, "backup", backup_schedule(vm));
 	add_setting(order, "backup_keep", backup_keep(vm));
+	if (*backup_keep(vm) && !*vm->backup->keep)
+		add_param(order, "keep_by_policy", "");
 	add_setting(order, "backup_skip", vm->backup->skip);
 }
 
@@ -218,6 +220,8 @@ static void order_keep(const struct state *state, const Wire__Vm *vm, Wire__Back
 
 	order->step = WIRE__BACKUP_ORDER__STEP__KEEP;
 	wire_set(&order->keep, backup_retention(state, vm));
+	order->vm_id = *vm->backup->keep ? 0 : vm->id;
+	order->born_ms = state_cluster(state)->born_ms;
 	order->pinned = mem_new_array(char *, n);
 	for (size_t i = 0; i < n; i++)
 		if (vm->site->replicas[i]->sent)

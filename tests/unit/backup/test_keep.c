@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "backup/candidate.h"
 #include "tests/unit/unit.h"
 
 enum { DAY = 86400, MONDAY = 20451 /* 2025-12-29 */, MOST = 400 };
@@ -87,6 +88,88 @@ static void test_partial(void)
 	CU_ASSERT_STRING_EQUAL(chosen("2", days, "ggppgg"), "....KK");
 }
 
+/*
+ * The points have the jobs and moments 1, 2 and so on. Their retention is the default of level 2 or
+ * 3, a policy's 7d (p), or the VM's own 12m: m, received (r), old (o), frequent (f), or of another
+ * cluster (a).
+ */
+static const struct backup_catalogue *catalogue_of(const char *states)
+{
+	static struct backup_setting settings[] = { { (char *)"backup_keep", (char *)"12m" },
+						    { (char *)"backup_keep", (char *)"7d" },
+						    { (char *)"keep_by_policy", (char *)"" } };
+	static struct backup_point points[8], *list[8];
+	static struct backup_catalogue catalogue = { list, 0 };
+
+	catalogue.n = strlen(states);
+	for (size_t i = 0; i < catalogue.n; i++) {
+		char state = states[i];
+
+		points[i] = (struct backup_point){
+			.job = i + 1, .at_ms = i + 1, .settings = settings + (state == 'p'),
+			.n_settings = state == 'p' ? 2 : !strchr("23", state),
+			.has_block_sums = state == '3', .for_replica = state == 'f',
+			.from = { state == 'r' }, .cluster = { state == 'a' ? 2 : state != 'o' },
+		};
+		list[i] = &points[i];
+	}
+	return &catalogue;
+}
+
+static const char *spared(const char *keep, uint64_t vm_id, const char *states)
+{
+	static char result[8];
+	const struct backup_vm_record vm = { vm_id, 3, keep };
+	struct backup_candidate candidates[8] = { { 0 } };
+	size_t n = strlen(states);
+	const char *longer;
+
+	for (size_t i = 0; i < n; i++)
+		candidates[i].is_foreign = states[i] == 'r';
+	longer = backup_candidates_keep_earlier(catalogue_of(states), &vm, candidates);
+	for (size_t i = 0; i < n; i++)
+		result[i] = candidates[i].is_kept ? 'K' : '.';
+	result[n] = '\0';
+	CU_ASSERT_EQUAL(!longer, !strchr(result, 'K'));
+	return result;
+}
+
+static bool needs(const char *states, bool has_backup, const char *expected)
+{
+	struct backup_need need = { 0 };
+	bool is_equal;
+
+	backup_need_add_points(&need, catalogue_of(states));
+	CU_ASSERT(!need.overflows);
+	backup_need_add(&need, "199h");
+	is_equal = strcmp(need.keep, expected) == 0;
+	free(need.keep);
+	return is_equal && need.overflows && need.has_backup == has_backup;
+}
+
+static void test_needed(void)
+{
+	CU_ASSERT(needs("3m", true, "12m"));
+	CU_ASSERT(needs("3a", true, "3,7d,4w,12m"));
+	CU_ASSERT(needs("3mpp", true, "7d,12m"));
+	CU_ASSERT(needs("m2", true, "7d,4w,12m"));
+	CU_ASSERT(needs("pr", true, "7d"));
+	CU_ASSERT(needs("2f", true, "12m"));
+	CU_ASSERT(needs("fr", false, "12m"));
+}
+
+static void test_earlier(void)
+{
+	CU_ASSERT_STRING_EQUAL(spared("1", 3, "mmmm"), "KK..");
+	CU_ASSERT_STRING_EQUAL(spared("1,12m", 3, "mmmm"), "....");
+	CU_ASSERT_STRING_EQUAL(spared("7d,4w", 9, "2m22"), "KK..");
+	CU_ASSERT_STRING_EQUAL(spared("7d,4w", 9, "32"), "K.");
+	CU_ASSERT_STRING_EQUAL(spared("7d,4w", 9, "2r"), "..");
+	CU_ASSERT_STRING_EQUAL(spared("1", 1, "ooo"), "KK.");
+	CU_ASSERT_STRING_EQUAL(spared("1", 0, "oom"), "...");
+}
+
 UNIT_MAIN("backup/keep", { "periods", test_periods }, { "clock", test_clock },
 	  { "damaged", test_damaged }, { "received", test_received },
-	  { "scheduled", test_scheduled }, { "partial", test_partial })
+	  { "scheduled", test_scheduled }, { "partial", test_partial },
+	  { "earlier", test_earlier }, { "needed", test_needed })

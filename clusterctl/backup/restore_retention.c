@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/restore_retention.h"
+
+#include "api/json_field.h"
+#include "backup/candidate.h"
+#include "clusterctl/backup/restore_settings.h"
+
+static void need_free(struct backup_need *need)
+{
+	free(need->keep);
+}
+
+/* Without a store, any of them may get the next points, because a policy can choose it. */
+static void need_read(const struct restore *restore, const char *store, struct backup_need *need)
+{
+	json_auto_t *no_vms = json_array();
+	const struct find_query query = { .name = restore->found.point->uuid, .vms = no_vms,
+					  .volumes = restore->import.volumes, .store = store };
+	_cleanup_(stored_vms_free) struct stored_vms vms = { 0 };
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+
+	if (find_vms(restore->import.ctl, &query, &vms, &error)
+		    ? stored_vms_take_trouble(&vms, &error)
+		    : error.exit != EXIT_NO_SUCH)
+		ctl_say("Warning: check its backup_keep before the next backup, because not all of "
+			"its restore points could be read: %s", error.text);
+	for (size_t i = 0; i < vms.n; i++)
+		backup_need_add_points(need, &vms.items[i].catalogue);
+}
+
+/* The retention `keep` is what the VM would get otherwise. */
+static void change_widen(json_t *change, const char *keep, struct backup_need *need)
+{
+	backup_need_add(need, keep);
+	if (retention_covers(keep, need->keep) && !need->overflows && *field_text(change, "value"))
+		return;
+	if (need->overflows)
+		ctl_say("Warning: it gets backup_keep=%s, under which some of its restore points "
+			"can expire early, because their retentions together exceed %d restore "
+			"points. Pin those that you need with clusterctl vm backup pin",
+			need->keep, RETENTION_POINTS_MAX);
+	else
+		ctl_say("- it gets backup_keep=%s, so that its other restore points do not expire "
+			"early", need->keep);
+	json_object_set_new(change, "value", json_string(need->keep));
+}
+
+/* A new record without the setting is safe by backup_candidates_keep_earlier(). */
+void restore_retention_widen(const struct restore *restore, json_t *changes)
+{
+	const json_t *store = restore_settings_find(changes, "backup_to");
+	json_t *change = restore_settings_find(changes, "backup_keep");
+	_cleanup_(need_free) struct backup_need need = { 0 };
+	const char *name = NULL;
+	const json_t *volume;
+	size_t i;
+
+	if (!change)
+		return;
+	json_array_foreach(restore->import.volumes, i, volume)
+		if (field_is(volume, "name", field_text(store, "value")))
+			name = field_text(volume, "name");
+	need_read(restore, name, &need);
+	change_widen(change, field_text(change, "value"), &need);
+}
+
+/* The tags and the schedule that the VM brings may put it under any policy. */
+static bool policies_cover(struct ctl *ctl, const char *keep)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	json_auto_t *status = NULL;
+	const json_t *policies, *policy;
+	size_t i;
+
+	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error))
+		return false;
+	policies = json_object_get(json_object_get(status, "cluster"), "backup_policies");
+	json_array_foreach(policies, i, policy)
+		if (!retention_covers(field_text(policy, "keep"), keep))
+			return false;
+	return true;
+}
+
+void restore_retention_take_over(const struct restore *restore, const char *store, bool has_record,
+				 json_t *changes)
+{
+	const struct backup_point *point = restore->found.point;
+	json_t *change = restore_settings_find(changes, "backup_keep");
+	const char *keep = backup_point_retention(point);
+	_cleanup_(need_free) struct backup_need need = { 0 };
+
+	if (!change && !has_record)
+		return;
+	need_read(restore, store, &need);
+	if (!need.keep)
+		return;
+	/* What a person has set or cleared at the other site holds for the points of a replica. */
+	if (!need.has_backup && !backup_point_setting(point, "keep_by_policy")) {
+		need_free(&need);
+		need = (struct backup_need){ 0 };
+		backup_need_add(&need, keep);
+	}
+	if (!change) {
+		if (retention_covers(keep, need.keep) &&
+		    policies_cover(restore->import.ctl, need.keep))
+			return;
+		change = json_pack("{s:s}", "key", "backup_keep");
+		json_array_append_new(changes, change);
+	}
+	change_widen(change, keep, &need);
+}
