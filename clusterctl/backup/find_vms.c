@@ -171,7 +171,7 @@ static bool take_store(struct search *search, const char *store, const char *pat
 		return true;
 	}
 	search->may_miss_store |= backup_store_check_mounted(path, &why) < 0;
-	has_it = backup_vms_find(&vms, search->uuid);
+	has_it = search->query.is_uuid || backup_vms_find(&vms, search->uuid);
 	for (size_t i = 0; i < vms.n; i++)
 		if (!has_it || strcmp(vms.items[i].uuid, search->uuid) == 0)
 			take_directory(search, store, vms.items[i].path, &vms.items[i]);
@@ -318,7 +318,7 @@ static void tell_loss(const struct search *search)
 bool find_vms(struct ctl *ctl, const struct find_query *query, struct stored_vms *ret,
 	      struct ctl_error *ret_error)
 {
-	struct search search = { ctl, *query, "", ret };
+	struct search search = { ctl, *query, query->is_uuid ? query->name : "", ret };
 	_cleanup_(json_decrefp) json_t *vms = NULL, *volumes = NULL;
 	const json_t *vm;
 	size_t i;

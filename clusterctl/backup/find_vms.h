@@ -18,6 +18,7 @@ struct find_query {
 	const json_t *vms, *volumes;
 	const char *store;	/* only this one of the cluster's; NULL: all */
 	bool with_unfinished;	/* also directories that have only parts of points */
+	bool is_uuid;		/* the name is one, so the points of other VMs are not read */
 };
 
 /* NAME, POINT and --from of a command. */

@@ -22,10 +22,10 @@ static void keep_earlier(const struct backup_catalogue *catalogue, const json_t 
 	const char *longer = backup_candidates_keep_earlier(catalogue, &record, candidates);
 
 	if (longer)
-		ctl_say("Earlier restore points of %s do not expire, because its retention was %s "
-			"then and is %s now. To let them expire, run clusterctl vm set %s "
-			"backup_keep=...",
-			field_text(vm, "name"), longer, record.keep, field_text(vm, "name"));
+		ctl_say("Restore points from before %s was restored or added do not expire, "
+			"because its retention was %s then and is %s now. If you set backup_keep "
+			"for it, that applies to them, too.",
+			field_text(vm, "name"), longer, record.keep);
 }
 
 static void list_unkept(const struct backup_catalogue *catalogue, const json_t *vm,
@@ -90,6 +90,24 @@ static void say_unkept(const json_t *vm, const struct argv *names, bool is_plan)
 		text, field_text(vm, "name"));
 }
 
+/* A VM that was added again has no record of backups yet, but it may have points. */
+static const json_t *assume_defaults(json_t *vm, const json_t *volumes, const json_t *cluster)
+{
+	const char *keep = field_number(cluster, "feature_level") >= 3 ? RETENTION_DEFAULT_LEVEL_3
+								       : RETENTION_DEFAULT;
+	const json_t *volume, *first = NULL;
+	size_t i;
+
+	json_array_foreach(volumes, i, volume)
+		if (field_true(volume, "for_backups") &&
+		    (!first || field_number(volume, "id") < field_number(first, "id")))
+			first = volume;
+	json_object_set_new(vm, "backup",
+			    json_pack("{s:s,s:s,s:s}", "store", field_text(first, "name"), "keep",
+				      keep, "own_keep", ""));
+	return json_object_get(vm, "backup");
+}
+
 void forecast_removals(struct ctl *ctl, const char *name)
 {
 	_cleanup_(json_decrefp) json_t *vm = NULL, *volumes = NULL, *status = NULL;
@@ -102,10 +120,12 @@ void forecast_removals(struct ctl *ctl, const char *name)
 	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &vm, &ignored))
 		return;
 	backup = json_object_get(vm, "backup");
-	if (!json_is_object(is_plan ? backup : json_object_get(backup, "job")) ||
+	if ((!is_plan && !json_is_object(json_object_get(backup, "job"))) ||
 	    !ctl_ask_list(ctl, ctl_request("volumes"), &volumes, &ignored) ||
 	    !ctl_ask_object(ctl, ctl_request("status"), &status, &ignored))
 		return;
+	if (!json_is_object(backup))
+		backup = assume_defaults(vm, volumes, json_object_get(status, "cluster"));
 	json_array_foreach(volumes, i, volume)
 		if (field_is(volume, "name", field_text(backup, "store")) &&
 		    store_answers(field_text(volume, "target"), &ignored))

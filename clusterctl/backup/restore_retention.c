@@ -10,12 +10,12 @@ static void need_free(struct backup_need *need)
 	free(need->keep);
 }
 
-/* Without a store, any of them may get the next points, because a policy can choose it. */
-static void need_read(const struct restore *restore, const char *store, struct backup_need *need)
+/* All stores count, because the setting still applies after a change of backup_to. */
+static void need_read(const struct restore *restore, struct backup_need *need)
 {
 	json_auto_t *no_vms = json_array();
 	const struct find_query query = { .name = restore->found.point->uuid, .vms = no_vms,
-					  .volumes = restore->import.volumes, .store = store };
+					  .volumes = restore->import.volumes, .is_uuid = true };
 	_cleanup_(stored_vms_free) struct stored_vms vms = { 0 };
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 
@@ -48,19 +48,12 @@ static void change_widen(json_t *change, const char *keep, struct backup_need *n
 /* A new record without the setting is safe by backup_candidates_keep_earlier(). */
 void restore_retention_widen(const struct restore *restore, json_t *changes)
 {
-	const json_t *store = restore_settings_find(changes, "backup_to");
 	json_t *change = restore_settings_find(changes, "backup_keep");
 	_cleanup_(need_free) struct backup_need need = { 0 };
-	const char *name = NULL;
-	const json_t *volume;
-	size_t i;
 
 	if (!change)
 		return;
-	json_array_foreach(restore->import.volumes, i, volume)
-		if (field_is(volume, "name", field_text(store, "value")))
-			name = field_text(volume, "name");
-	need_read(restore, name, &need);
+	need_read(restore, &need);
 	change_widen(change, field_text(change, "value"), &need);
 }
 
@@ -81,8 +74,7 @@ static bool policies_cover(struct ctl *ctl, const char *keep)
 	return true;
 }
 
-void restore_retention_take_over(const struct restore *restore, const char *store, bool has_record,
-				 json_t *changes)
+void restore_retention_take_over(const struct restore *restore, bool has_record, json_t *changes)
 {
 	const struct backup_point *point = restore->found.point;
 	json_t *change = restore_settings_find(changes, "backup_keep");
@@ -91,7 +83,7 @@ void restore_retention_take_over(const struct restore *restore, const char *stor
 
 	if (!change && !has_record)
 		return;
-	need_read(restore, store, &need);
+	need_read(restore, &need);
 	if (!need.keep)
 		return;
 	/* What a person has set or cleared at the other site holds for the points of a replica. */

@@ -10,8 +10,7 @@
 
 void restore_retention_widen(const struct restore *restore, json_t *changes);
 
-/* store gets the VM's next points. has_record: the VM returns to the record that it left here. */
-void restore_retention_take_over(const struct restore *restore, const char *store, bool has_record,
-				 json_t *changes);
+/* has_record: the VM returns to the record that it left here. */
+void restore_retention_take_over(const struct restore *restore, bool has_record, json_t *changes);
 
 #endif

@@ -48,7 +48,8 @@ static const struct cli_command commands[] = {
 		.run = cmd_vm_backup_list,
 		.brief = "list VM backups",
 		.help = "Lists the restore points of one VM or of all VMs, including removed VMs, "
-			"oldest first. SIZE is the space that a restore point uses in its backup "
+			"by store and oldest first. "
+			"SIZE is the space that a restore point uses in its backup "
 			"store. For backups of the cluster's own records, see cluster backup.",
 		.example = "  clusterctl vm backup list web1\n"
 			   "  clusterctl vm backup list --from /mnt/store",

@@ -170,7 +170,7 @@ json_t *arrival_settings(const struct arrival *arrival, const struct copy *copy,
 		peer_settings_choose(arrival->restore.settings, &scene);
 	json_t *changes = restore_settings_choose(settings, scene.is_test, false);
 
-	restore_retention_take_over(&arrival->restore, copy->store, own, changes);
+	restore_retention_take_over(&arrival->restore, own, changes);
 	return changes;
 }
 

@@ -48,13 +48,23 @@ remove
 has "the restore" "backup_keep=9, so" "$(ctl vm backup restore $name "$oldest" 2>&1)"
 equal "its retention" 9 "$(vm_of $name 'd["backup"]["own_keep"]')"
 
+note "the points in another store count, too"
+mkdir "$lab_dir/store"
+done_ ctl volume add other "dir:$lab_dir/store" --declared-shared --for backups
+done_ ctl vm set $name backup_to=other backup_keep=1
+back_up 1
+remove
+has "the restore" "backup_keep=9, so" "$(ctl vm backup restore $name --from "$lab_dir/store" 2>&1)"
+done_ ctl vm set $name backup_to=
+done_ ctl volume remove other --yes
+
 note "a VM that is added again has no settings, like one whose restore was killed"
 ctl vm dumpxml $name >"$scratch/$name.xml"
 done_ ctl vm remove $name --yes
 done_ ctl vm add - --stopped <"$scratch/$name.xml"
+has "the plan" "its retention was 9 then" "$(ctl vm backup now $name --plan 2>&1)"
 back_up 1
 has "its points" "^$earlier [^ ]*$" "$(points)"
-has "the plan" "its retention was 9 then" "$(ctl vm backup now $name --plan 2>&1)"
 
 note "the other site clears the retention, or has a policy that keeps less"
 done_ ctl vm set $name backup_keep=9
