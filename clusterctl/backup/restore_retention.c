@@ -86,7 +86,7 @@ void restore_retention_take_over(const struct restore *restore, bool has_record,
 	need_read(restore, &need);
 	if (!need.keep)
 		return;
-	/* What a person has set or cleared at the other site holds for the points of a replica. */
+	/* Replica points follow a retention that a person set or cleared at the other site. */
 	if (!need.has_backup && !backup_point_setting(point, "keep_by_policy")) {
 		need_free(&need);
 		need = (struct backup_need){ 0 };
