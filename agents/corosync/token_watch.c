@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <corosync/cmap.h>
 
@@ -11,12 +12,13 @@
 
 /* More links are possible by hand. A node that only those reach is reported, which does no harm. */
 enum { NODES_MAX = 64, LINKS_MAX = 2, CONNECT_MS = 2000 };
-/* The timeouts change when corosync.conf is reloaded, which no link reports. */
-enum { KNET_LINKS = 8, TIMING_MS = 30000 };
+enum { KNET_LINKS = 8 };
 
 struct token_watch {
 	cmap_handle_t stats, config;
 	Wire__RingTiming timing;	/* as last reported */
+	uint32_t token_ms, consensus_ms;
+	bool is_configured[KNET_LINKS];
 	uint8_t connected[NODES_MAX][LINKS_MAX];
 };
 
@@ -54,6 +56,58 @@ static bool track_links(struct token_watch *watch)
 	return true;
 }
 
+static void on_timeout_changed(cmap_handle_t config, cmap_track_handle_t track, int32_t event,
+			       const char *key, struct cmap_notify_value now,
+			       struct cmap_notify_value before, void *context)
+{
+	if (now.type == CMAP_VALUETYPE_UINT32)
+		memcpy(context, now.data, sizeof(uint32_t));
+}
+
+static bool track_timeout(cmap_handle_t config, const char *key, uint32_t *ms)
+{
+	cmap_track_handle_t track;
+
+	return cmap_track_add(config, key, CMAP_TRACK_MODIFY, on_timeout_changed, ms, &track) ==
+		       CS_OK &&
+	       cmap_get_uint32(config, key, ms) == CS_OK;
+}
+
+static void on_address_changed(cmap_handle_t config, cmap_track_handle_t track, int32_t event,
+			       const char *key, struct cmap_notify_value now,
+			       struct cmap_notify_value before, void *context)
+{
+	bool *is_configured = context;
+
+	*is_configured = event != CMAP_TRACK_DELETE;
+}
+
+/* Corosync requires all nodes to have the same links, so the first node stands for all. */
+static bool track_address(cmap_handle_t config, unsigned link, bool *is_configured)
+{
+	char key[CMAP_KEYNAME_MAXLEN];
+	cmap_track_handle_t track;
+	cs_error_t r;
+
+	snprintf(key, sizeof(key), "nodelist.node.0.ring%u_addr", link);
+	if (cmap_track_add(config, key, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY | CMAP_TRACK_DELETE,
+			   on_address_changed, is_configured, &track) != CS_OK)
+		return false;
+	r = cmap_get(config, key, NULL, NULL, NULL);
+	*is_configured = r == CS_OK;
+	return r == CS_OK || r == CS_ERR_NOT_EXIST;
+}
+
+/* A reload of corosync.conf can change the timeouts and the links. */
+static bool track_config(struct token_watch *watch)
+{
+	for (unsigned link = 0; link < KNET_LINKS; link++)
+		if (!track_address(watch->config, link, &watch->is_configured[link]))
+			return false;
+	return track_timeout(watch->config, "runtime.config.totem.token", &watch->token_ms) &&
+	       track_timeout(watch->config, "runtime.config.totem.consensus", &watch->consensus_ms);
+}
+
 static uint64_t reached_nodes(const struct token_watch *watch)
 {
 	uint64_t nodes = 0;
@@ -77,45 +131,44 @@ static int tell_silent_nodes(struct channel *channel, uint64_t nodes, Wire__Ring
 	return channel_send(channel, FRAME_AGENT_NEWS, 0, &news.base);
 }
 
-/* Corosync requires all nodes to have the same links, so the first node stands for all. */
 static int tell_timing(struct channel *channel, struct token_watch *watch)
 {
 	Wire__RingTiming timing = WIRE__RING_TIMING__INIT;
-	uint32_t token, consensus;
 
-	if (cmap_get_uint32(watch->config, "runtime.config.totem.token", &token) != CS_OK ||
-	    cmap_get_uint32(watch->config, "runtime.config.totem.consensus", &consensus) != CS_OK)
-		return 0;
-	timing.notice_ms = token + consensus;
-	for (unsigned link = 0; link < KNET_LINKS; link++) {
-		char key[CMAP_KEYNAME_MAXLEN];
-
-		snprintf(key, sizeof(key), "nodelist.node.0.ring%u_addr", link);
-		if (cmap_get(watch->config, key, NULL, NULL, NULL) == CS_OK)
+	timing.notice_ms = watch->token_ms + watch->consensus_ms;
+	for (unsigned link = 0; link < KNET_LINKS; link++)
+		if (watch->is_configured[link])
 			timing.links |= 1U << link;
-	}
 	if (timing.notice_ms == watch->timing.notice_ms && timing.links == watch->timing.links)
 		return 0;
 	watch->timing = timing;
 	return tell_silent_nodes(channel, 0, &timing);
 }
 
-/* Waits for the descriptor or the time. 1: it is closed. -EPIPE: the daemon is gone. */
-static int await_corosync(int fd, int ms)
+/* Waits for a descriptor or the time. 1: one is closed. -EPIPE: the daemon is gone. */
+static int await_corosync(int stats_fd, int config_fd, int ms)
 {
-	struct pollfd fds[] = { { .fd = CHANNEL_FD }, { .fd = fd, .events = POLLIN } };
+	struct pollfd fds[] = {
+		{ .fd = CHANNEL_FD },
+		{ .fd = stats_fd, .events = POLLIN },
+		{ .fd = config_fd, .events = POLLIN },
+	};
 
-	poll(fds, 2, ms);
-	return fds[0].revents ? -EPIPE : (fds[1].revents & ~POLLIN) != 0;
+	poll(fds, 3, ms);
+	return fds[0].revents ? -EPIPE : ((fds[1].revents | fds[2].revents) & ~POLLIN) != 0;
 }
 
 /* 0: Corosync has ended. */
-static int watch_links(struct channel *channel, struct token_watch *watch, int fd)
+static int watch_links(struct channel *channel, struct token_watch *watch)
 {
 	uint64_t before = reached_nodes(watch), ever = before;
-	int r = 0;
+	int stats_fd, config_fd, r = 0;
 
-	while (r == 0 && cmap_dispatch(watch->stats, CS_DISPATCH_ALL) == CS_OK) {
+	if (cmap_fd_get(watch->stats, &stats_fd) != CS_OK ||
+	    cmap_fd_get(watch->config, &config_fd) != CS_OK)
+		return 0;
+	while (r == 0 && cmap_dispatch(watch->stats, CS_DISPATCH_ALL) == CS_OK &&
+	       cmap_dispatch(watch->config, CS_DISPATCH_ALL) == CS_OK) {
 		uint64_t reached = reached_nodes(watch);
 
 		if (before & ~reached)
@@ -125,7 +178,7 @@ static int watch_links(struct channel *channel, struct token_watch *watch, int f
 		if (r == 0)
 			r = tell_timing(channel, watch);
 		if (r == 0)
-			r = await_corosync(fd, TIMING_MS);
+			r = await_corosync(stats_fd, config_fd, -1);
 	}
 	return r < 0 ? r : 0;
 }
@@ -133,13 +186,13 @@ static int watch_links(struct channel *channel, struct token_watch *watch, int f
 static int connect_and_watch(struct channel *channel)
 {
 	struct token_watch watch = { 0 };
-	int fd, r = 0;
+	int r = 0;
 
 	if (cmap_initialize_map(&watch.stats, CMAP_MAP_STATS) != CS_OK)
 		return 0;
-	if (cmap_fd_get(watch.stats, &fd) == CS_OK && track_links(&watch) &&
-	    cmap_initialize(&watch.config) == CS_OK) {
-		r = watch_links(channel, &watch, fd);
+	if (cmap_initialize(&watch.config) == CS_OK) {
+		if (track_config(&watch) && track_links(&watch))
+			r = watch_links(channel, &watch);
 		cmap_finalize(watch.config);
 	}
 	cmap_finalize(watch.stats);
@@ -153,7 +206,7 @@ int token_watch_run(struct channel *channel)
 	do {
 		r = connect_and_watch(channel);
 		if (r == 0)
-			r = await_corosync(-1, CONNECT_MS);
+			r = await_corosync(-1, -1, CONNECT_MS);
 	} while (r == 0);
 	return r;
 }
