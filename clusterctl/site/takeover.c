@@ -196,17 +196,16 @@ static const json_t *old_vm(const struct takeover *takeover)
 	return term_of(takeover->vm) || !field_true(takeover->note, "adds") ? takeover->vm : NULL;
 }
 
-static json_t *note_make(const struct takeover *takeover)
+static json_t *note_make(const struct takeover *takeover, json_t *settings)
 {
 	const struct takeover_wish *wish = takeover->wish;
 	json_t *note = restore_answer(&takeover->arrival.restore);
 	json_t *made = new_files_of(&takeover->arrival.restore);
-	json_t *settings = arrival_settings(&takeover->arrival, takeover->copy, old_vm(takeover));
 
 	json_array_extend(made, made_before(takeover));
 	json_object_set_new(note, "made", made);
 	json_object_set_new(note, "adds", json_boolean(!takeover->vm));
-	json_object_update_new(note, json_pack("{s:I,s:I,s:b,s:b,s:o,s:o}", "term", wish->term,
+	json_object_update_new(note, json_pack("{s:I,s:I,s:b,s:b,s:O,s:o}", "term", wish->term,
 					       "own_term", term_of(takeover->vm), "handed",
 					       wish->is_handed, "starts", wish->starts, "settings",
 					       settings, "old_files", old_files_of(takeover)));
@@ -243,11 +242,14 @@ static bool make_files(struct takeover *takeover, const json_t *volume,
 	_cleanup_(staging_closep) struct incoming *incoming = NULL;
 	const char *path = field_text(volume, "target");
 	_cleanup_(buf_free) struct buf why = { 0 };
+	json_auto_t *settings = NULL;
 	json_t *note;
 	int r;
 
 	if (!standby_update(takeover->ctl, path, restore->found.point, 0, ret_error))
 		return false;
+	/* This reads all stores, and one may hang: no file may have landed without a note then. */
+	settings = arrival_settings(&takeover->arrival, takeover->copy, old_vm(takeover));
 	job_no_return();
 	r = staging_join(path, import_directory(&restore->import), &incoming, &why);
 	for (size_t i = 0; r == 0 && i < restore->files_n; i++)
@@ -256,7 +258,7 @@ static bool make_files(struct takeover *takeover, const json_t *volume,
 				       &why);
 	if (r < 0 || staging_land(incoming, &why) < 0)
 		return site_refuse(ret_error, "invalid", "%s", buf_str(&why));
-	note = note_make(takeover);
+	note = note_make(takeover, settings);
 	drop_note(takeover);
 	takeover->note = note;
 	takeover->note_directory = notes_on(volume, takeover->copy->uuid);
@@ -402,7 +404,9 @@ static bool make_vm(struct takeover *takeover, struct ctl_error *ret_error)
 		   (!wish->is_plan && !make_files(takeover, volume, ret_error))) {
 		return false;
 	} else if (wish->is_plan) {
-		json_t *note = note_make(takeover);
+		json_auto_t *settings =
+			arrival_settings(&takeover->arrival, copy, old_vm(takeover));
+		json_t *note = note_make(takeover, settings);
 
 		json_decref(takeover->note);
 		takeover->note = note;
