@@ -10,6 +10,21 @@ static void need_free(struct backup_need *need)
 	free(need->keep);
 }
 
+static uint64_t newest_point_ms(const struct stored_vm *vm)
+{
+	for (size_t i = vm->catalogue.n; i-- > 0;)
+		if (!vm->catalogue.points[i]->flaw)
+			return vm->catalogue.points[i]->at_ms;
+	return 0;
+}
+
+static int compare_newest_first(const void *a, const void *b)
+{
+	uint64_t a_ms = newest_point_ms(a), b_ms = newest_point_ms(b);
+
+	return (a_ms < b_ms) - (a_ms > b_ms);
+}
+
 /* All stores count, because the setting still applies after a change of backup_to. */
 static void need_read(const struct restore *restore, struct backup_need *need)
 {
@@ -24,6 +39,9 @@ static void need_read(const struct restore *restore, struct backup_need *need)
 		    : error.exit != EXIT_NO_SUCH)
 		ctl_say("Warning: check its backup_keep before the next backup, because not all of "
 			"its restore points could be read: %s", error.text);
+	/* If not all retentions fit, an abandoned store must not displace the one in use. */
+	if (vms.n > 1)
+		qsort(vms.items, vms.n, sizeof(*vms.items), compare_newest_first);
 	for (size_t i = 0; i < vms.n; i++)
 		backup_need_add_points(need, &vms.items[i].catalogue);
 }

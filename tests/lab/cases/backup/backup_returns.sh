@@ -55,8 +55,19 @@ done_ ctl vm set $name backup_to=other backup_keep=1
 back_up 1
 remove
 has "the restore" "backup_keep=9, so" "$(ctl vm backup restore $name --from "$lab_dir/store" 2>&1)"
-done_ ctl vm set $name backup_to=
+
+note "the store with the newest point goes first if the retentions together are too long"
+back_up_to() { done_ ctl vm set $name "backup_to=$1" "backup_keep=$2" && back_up 1; } # STORE RETENTION
+back_up_to other 9,168h
+back_up_to '' 9,90d
+remove
+has "the restore" "Warning: it gets backup_keep=9,90d, " "$(ctl vm backup restore $name 2>&1)"
+back_up_to other 9,168h
+remove
+has "the restore" "Warning: it gets backup_keep=9,168h, " "$(ctl vm backup restore $name 2>&1)"
+back_up_to '' 9
 done_ ctl volume remove other --yes
+earlier=$(points)
 
 note "a VM that is added again has no settings, like one whose restore was killed"
 ctl vm dumpxml $name >"$scratch/$name.xml"
