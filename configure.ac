@@ -1,6 +1,6 @@
 dnl SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.71])
-AC_INIT([clusterd], [0.2.0], [], [clusterd])
+AC_INIT([clusterd], [0.3.0], [], [clusterd])
 
 # A daemon of the system keeps its files where the system keeps such files, unless told
 # otherwise or installed somewhere of its own.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 namespace: clusterd
 name: cluster
-version: 0.2.0
+version: 0.3.0
 description: VMs, nodes, storage and other resources of a clusterd cluster
 readme: README.md
 authors: [the clusterd project]

@@ -15,6 +15,6 @@
 
 #include "clusterd/core/state/feature.h"
 
-enum { FEATURE_NEXT = FEATURE_THIRD + 1 };
+enum { FEATURE_NEXT = FEATURE_FOURTH + 1 };
 
 #endif

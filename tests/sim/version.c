@@ -7,7 +7,7 @@ static const struct build build = BUILD(, "this version");
 
 const struct version version_this = {
 	.build = &build,
-	.level = FEATURE_THIRD,
+	.level = FEATURE_FOURTH,
 	.state_new = state_new,
 	.state_free = state_free,
 	.apply_entry = apply_entry,

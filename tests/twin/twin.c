@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Linked into a unit test, this has the released version apply each entry that the test applies, on
- * an equal state. At feature levels 1 and 2 both must answer the same and leave the same records,
+ * an equal state. At feature levels 1 to 3 both must answer the same and leave the same records,
  * to the last byte. Differences and, at the end, a line "COMPARED DIFFER" go to the file
  * $TWIN_REPORT.
  */
@@ -20,7 +20,7 @@
 #include "wire/command.h"
 #include "wire/json.h"
 
-enum { TWINS = 8, SHOWN_MAX = 20, RELEASED_LEVEL = FEATURE_SECOND };
+enum { TWINS = 8, SHOWN_MAX = 20, RELEASED_LEVEL = FEATURE_THIRD };
 
 /*
  * States of the released version, each with the position and digest of the state here that it

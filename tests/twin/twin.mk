@@ -14,8 +14,8 @@ twin-list:
 # One object, of all that apply needs there. Only the functions of released.c can be seen from outside it.
 tests/twin/released.o: $(twin_sources)released.c $(twin_sources)released.h $(RELEASED)/clusterd/core/libcore.a
 	@$(MKDIR_P) tests/twin
-	$(AM_V_CC)$(CC) -I$(RELEASED)/../.. -I$(RELEASED) -idirafter $(twin_sources)../.. -D_GNU_SOURCE \
-		$(PROTOBUFC_CFLAGS) $(AM_CFLAGS) $(CFLAGS) -c -o tests/twin/released.part $<
+	$(AM_V_CC)$(CC) -I$(RELEASED)/../.. -I$(RELEASED) -I$(RELEASED)/../../lib -I$(RELEASED)/lib \
+		-idirafter $(twin_sources)../.. -D_GNU_SOURCE $(PROTOBUFC_CFLAGS) $(AM_CFLAGS) $(CFLAGS) -c -o tests/twin/released.part $<
 	$(AM_V_GEN)$(LD) -r -o tests/twin/released.all tests/twin/released.part --start-group \
 		$(filter-out $(RELEASED)/tests/%,$(wildcard $(RELEASED)/*/*.a $(RELEASED)/*/*/*.a)) --end-group && \
 		$(NM) -g --defined-only -j tests/twin/released.part >tests/twin/released.names && \

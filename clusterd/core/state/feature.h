@@ -68,7 +68,7 @@ enum feature {
 	FEATURE_PORTALS = 2,	/* the portals of a volume change */
 	FEATURE_LVM_GROWTH = 2,	/* a disk on a volume without files grows */
 	FEATURE_DEVICE_SETTINGS = 2,	/* VLANs; devices change while they are in use */
-	/* Level 3 is not released yet: whatever apply learns until then is a line here, = 3. */
+	/* Level 3 is released, and therefore closed. */
 	FEATURE_THIRD = 3,
 	FEATURE_PEER_ROOM = 3,	/* the points of a peer have a limit of space */
 	FEATURE_NEEDED_FILES = 3,	/* nodes report missing files and local backing files */
@@ -111,6 +111,8 @@ enum feature {
 	FEATURE_UPTIME = 3,		/* a VM keeps the time of its last start */
 	FEATURE_WEBHOOKS = 3,		/* webhooks have message keys and a signature */
 	FEATURE_BACKUP_POLICIES = 3,	/* the VMs of a tag share a backup schedule */
+	/* Level 4 is not released yet: whatever apply learns until then is a line here, = 4. */
+	FEATURE_FOURTH = 4,
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -4,7 +4,7 @@
 
 /* The next version of the tests (tests/next) is this file, with more in it. */
 #ifndef FEATURE_MAX
-#define FEATURE_MAX FEATURE_THIRD
+#define FEATURE_MAX FEATURE_FOURTH
 #endif
 #ifndef FEATURE_MORE_FIELDS
 #define FEATURE_MORE_FIELDS

@@ -9,7 +9,7 @@
 #   # set: SET                          one of $sets
 #   # alone: WHY                        no other case runs beside it
 #   # setup: extra                      the packages of tools/setup extra
-#   # build: last|first                 nodes begin with that release (tests/released)
+#   # build: last|second|first          nodes begin with that release (tests/released)
 #   # limit: SECONDS                    (else 400); $LAB_LIMIT goes before it
 
 readonly sets='core machines more long storage bench'

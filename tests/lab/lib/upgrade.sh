@@ -3,6 +3,7 @@
 # For the cases that begin with a released version, and give this one to one node after the other.
 new=$LAB_BUILD
 LAB_BUILD=$(sed -n 's/^LAB_BUILD=//p' "$lab_dir/settings")
+release=$("$LAB_BUILD/clusterd/clusterd" --version)
 status() { ctl status "$@" || true; }
 level() { status --json | field 'd["cluster"]["feature_level"]'; }
 vms() { ctl vm list --json | field '[(v["name"], v["state"], v["owner_name"]) for v in d]'; }
@@ -30,14 +31,16 @@ install_on() { # NODE
 	equal "a definition" "$definition" "$(ctl_on "$1" vm dumpxml staying)"
 	equal "the level" "$level" "$(level)"
 	[[ $1 == n3 ]] || has "what an upgrade says" 'n3 (supports|knows)' "$(ctl cluster upgrade --yes 2>&1)"
-	[[ $1 != n2 ]] || report_lacks_only_n3
+	[[ $1 != n2 ]] || report_has_what_it_can
 	ticks_on staying
 	until_true "all nodes have the same records" agree
 }
 
-# n3 hears the questions for n2's logs, and must ignore them.
-report_lacks_only_n3() {
-	has "what a report lacks" '^nodes/n3: that node runs clusterd 0.1.0[^|]*$' \
+# Version 0.1.0 sends no logs. n3 then hears the questions for n2's logs, and must ignore them.
+report_has_what_it_can() {
+	local lacks='^$'
+	[[ $release != *' 0.1.0' ]] || lacks='^nodes/n3: that node runs clusterd 0.1.0[^|]*$'
+	has "what a report lacks" "$lacks" \
 		"$(ctl_on n1 report --json --output /var/tmp/report.tar.gz |
 		field '"|".join(m["part"] + ": " + m["why"] for m in d["missing"])')"
 }
@@ -53,5 +56,5 @@ moves_live() { # NAME NODE
 raise_level() {
 	note "the level is raised"
 	done_ ctl cluster upgrade --yes
-	equal "the level" 3 "$(level)"
+	equal "the level" 4 "$(level)"
 }

@@ -3,9 +3,11 @@
 #include "messages/message.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "messages/arbiter.h"
 #include "messages/backup.h"
 #include "messages/carry.h"
@@ -88,6 +90,60 @@ static void test_rows(void)
 			if (strcmp(rows[i].key, rows[k].key) == 0)
 				CU_FAIL(rows[i].key);
 	}
+}
+
+/* "noun.what-happened". The keys in capitals were released that way, so they cannot be corrected. */
+static bool is_well_formed(const char *key)
+{
+	static const char *const in_capitals[] = {
+		"OUTAGE.measure-nfs", "OUTAGE.measure-start", "STRANDED.not-off", "STRANDED.place",
+		"STRANDED.runs-on", "STRANDED.unheard", "SURVIVES.domain-waits",
+		"SURVIVES.links-unknown", "SURVIVES.no-majority", "WITNESS.disarmed",
+		"WITNESS.is-chosen", "WITNESS.no-lun", "WITNESS.spares",
+	};
+	static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
+	size_t noun = strspn(key, letters);
+
+	for (size_t i = 0; i < ARRAY_SIZE(in_capitals); i++)
+		if (strcmp(key, in_capitals[i]) == 0)
+			return true;
+	return noun && key[noun] == '.' && key[noun + 1] &&
+	       !key[noun + 1 + strspn(key + noun + 1, letters)];
+}
+
+static void test_form_of_keys(void)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (!is_well_formed(rows[i].key))
+			CU_assertImplementation(false, __LINE__, rows[i].key, __FILE__, "", false);
+	CU_ASSERT_FALSE(is_well_formed("WITNESS.new"));
+	CU_ASSERT_FALSE(is_well_formed("witness.New"));
+	CU_ASSERT_FALSE(is_well_formed("witness.new_one"));
+	CU_ASSERT_FALSE(is_well_formed("witness"));
+}
+
+/* Records hold the numbers, and users' programs the keys. Both lists are sorted by number. */
+static void test_released_keys(void)
+{
+	const char *srcdir = getenv("srcdir");
+	_cleanup_(freep) char *path =
+		mem_printf("%s/tests/unit/data/released/keys.txt", srcdir ? srcdir : ".");
+	FILE *file = fopen(path, "re");
+	size_t at = 0, released = 0;
+	char line[200], *key;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+	for (; fgets(line, sizeof(line), file); released++) {
+		unsigned long number = strtoul(line, &key, 10);
+
+		line[strcspn(line, "\n")] = '\0';
+		while (at + 1 < ARRAY_SIZE(rows) && rows[at].number < number)
+			at++;
+		if (rows[at].number != number || strcmp(rows[at].key, key + 1) != 0)
+			CU_assertImplementation(false, __LINE__, line, __FILE__, "", false);
+	}
+	fclose(file);
+	CU_ASSERT(released >= 2074);
 }
 
 static const char *packed(const char *text, struct buf *out)
@@ -224,4 +280,5 @@ static void test_broken(void)
 
 UNIT_MAIN("messages/message", { "rows", test_rows }, { "sentence", test_sentence },
 	  { "nested", test_nested }, { "cut", test_cut }, { "foreign", test_foreign },
-	  { "broken", test_broken })
+	  { "broken", test_broken }, { "form of keys", test_form_of_keys },
+	  { "released keys", test_released_keys })

@@ -33,37 +33,39 @@ daemon.send(json.dumps({"id": 1, "do": "command", "command": {"vm_set": change}}
 print(daemon.recv(65536).decode())' "$@"
 }
 
+this=$(level)
+next=$((this + 1))
 add_on $name n2
 one_boot=$(boot $name)
 for node in n1 n2 n3; do
 	note "$node gets the next version"
-	equal "the level that all know" 3 "$(possible)"
+	equal "the level that all know" "$this" "$(possible)"
 	install_on "$node" next
 	until_true "all are up" all_up
 	[[ $node == n3 ]] ||
-		has "what an upgrade says" 'n3 supports levels up to 3' "$(ctl cluster upgrade --yes 2>&1)"
-	equal "the level" 3 "$(level)"
+		has "what an upgrade says" "n3 supports levels up to $this" "$(ctl cluster upgrade --yes 2>&1)"
+	equal "the level" "$this" "$(level)"
 	has "what is said of a note" '"ok": *false' "$(set_note $name hello)"
 	before=$(ticks $name)
 	done_ ctl vm migrate $name "$node" --live
 	until_true "it ticks on $node" ticked_on $name "$node" "$before"
 done
-until_true "all know the next level" is_possible 4
-has "what the status says" 'all nodes could use 4: run clusterctl cluster upgrade' "$(status)"
+until_true "all know the next level" is_possible $next
+has "what the status says" "all nodes could use $next: run clusterctl cluster upgrade" "$(status)"
 
 note "one goes back, and comes again"
 install_on n1 this
 until_true "all are up" all_up
-until_true "not all know it" is_possible 3
+until_true "not all know it" is_possible "$this"
 install_on n1 next
 until_true "all are up" all_up
-until_true "all know the next level" is_possible 4
+until_true "all know the next level" is_possible $next
 
 note "the level is raised"
 refused 1 'cannot be undone' ctl cluster upgrade
-equal "the level" 3 "$(level)"
+equal "the level" "$this" "$(level)"
 done_ ctl cluster upgrade --yes
-equal "the level" 4 "$(level)"
+equal "the level" $next "$(level)"
 has "what is said of a note" '"ok": *true' "$(set_note $name hello)"
 until_true "an event says so" happened any "vm $name" 'text=note: hello'
 
@@ -71,7 +73,7 @@ note "an older version comes back"
 via=n1
 install_on n3 this
 until_true "it is left out" left_out n3
-has "why" 'supports feature levels up to 3, but the cluster is at 4' "$(node_of n3 'd["why"]')"
+has "why" "supports feature levels up to $this, but the cluster is at $next" "$(node_of n3 'd["why"]')"
 has "what it says itself" 'left out: clusterd here' "$(ctl_on n3 status || true)"
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"

@@ -1,58 +1,48 @@
 # shellcheck shell=bash disable=SC2154
-# a cluster of the last release gets this version, node by node, while guests run; large migrations survive from then on
+# a cluster of the last release gets this version, node by node, while guests run; its restore points still open
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: more
 # lab: fresh --create
 # build: last
 # limit: 700
 . "$lab_home/lib/upgrade.sh"
-. "$lab_home/lib/aged_tls.sh"
-. "$lab_home/lib/postcopy.sh"
+. "$lab_home/lib/steps.sh"
+. "$lab_home/lib/backups.sh"
 
-equal "the level" 2 "$(level)"
+back_up() {
+	steps_on
+	done_ ctl vm backup now stepper
+	until_true "the backup has left nothing behind" is_tidy stepper
+}
+
+equal "the level" 3 "$(level)"
 add_on staying n2 --set priority=high
-one_boot_of_staying=$(boot staying)
+add_on moving n3
+one_boot=$(boot staying)
 
-note "the release loses a guest in a migration of 64 GiB"
-age_tls
-add_on moving n2 --set owners=n1,n2,n3
-one_boot=$(boot moving)
-ctl vm migrate moving n3 || true
-until_true "it has booted again" other_boot moving "$one_boot"
-has "QEMU's log" 'sent 64 GiB by TLS1.3 AES.*reason=crashed' "$(qemu_log moving n2)"
-done_ ctl vm stop moving --force
-start_on moving n3
-done_ ctl vm set moving owners=n1,n3 prefer=
+note "the release makes two restore points"
+add_vault
+add_stepping stepper
+done_ ctl vm start stepper
+back_up
+back_up
+old_point=$(last_point stepper)
+old_step=$(step_in "$old_point")
+points=$(ctl vm backup list stepper --json)
 
-install_on n1
-note "a node with the release is drained of a guest that it has started"
-moves_aged moving n1 TLS1.2 ctl node drain n3
-done_ ctl node resume n3
-done_ ctl vm set moving owners=n1,n2,n3
-
-note "a migration to the release has a limit, and the definition there is one that the release reads"
-has "the plan" 'cancelled before it has sent 56 GiB' "$(ctl vm migrate moving n3 --plan 2>&1)"
-moves_live moving n3
-[[ $(lab exec n3 virsh dumpxml moving) != *GNUTLS* ]] || fail "the release got the TLS policy"
-
-note "no post-copy goes to the release: the drain stops, and names the guest"
-name=restless
-add_restless
-one_boot=$(boot $name)
-refused 1 "$name.*post-copy is not used.*older than 0.2.0" ctl node drain n1
-done_ ctl node resume n1
-until_true "it stays" runs_on $name n1
-equal "its boot" "$one_boot" "$(boot $name)"
-done_ ctl vm stop $name --force
-done_ ctl vm remove $name
-done_ ctl settings set migration.bandwidth_mib_s 0
-
-for node in n2 n3; do
+for node in n1 n2 n3; do
 	install_on $node
-	moves_aged moving $node TLS1.2 ctl vm migrate moving $node
+	moves_live moving $node
 done
-
 raise_level
-moves_aged moving n1 TLS1.2 ctl vm migrate moving n1
+moves_live moving n1
+
+note "this version reads the points of the release, and builds on them"
+done_ told_alike "$points" "$(ctl vm backup list stepper --json)"
+back_up
+differ "how the disk was copied" full "$(kind_in "$(last_point stepper)" vda)"
+done_ ctl vm backup verify stepper --sums
+equal "the step in the release's point" "$old_step" "$(step_in "$old_point")"
+check_by_boot stepper
 ticks_on staying
-equal "the boot of staying" "$one_boot_of_staying" "$(boot staying)"
+equal "the boot of staying" "$one_boot" "$(boot staying)"

@@ -2,7 +2,7 @@
 """Commands for nodes, volumes, fencing and the cluster as a whole."""
 import os
 
-from .look import POLICY_SCHEDULE
+from .look import LEVEL, POLICY_SCHEDULE
 from .step import IMAGES, LIFE, Step, maybe
 from .world import ISOS, MACHINES, NODES, PASSPHRASE, REFERENCE, SHAPES, WITH_LUN
 
@@ -296,10 +296,10 @@ class ClusterUpgrade(ForCluster):
 
     @classmethod
     def options(cls, chance, look):
-        return [] if look.cluster["level"] < 3 and (not look.old or chance.random() < 0.1) else None
+        return [] if look.cluster["level"] < LEVEL and (not look.old or chance.random() < 0.1) else None
 
     def expects(self, before):
-        return {"level": 3}
+        return {"level": LEVEL}
 
 
 class SettingsSet(ForCluster):

@@ -8,6 +8,7 @@ import time
 from .guests import Silent
 from .site import BRIDGE, OTHER_BRIDGE
 
+LEVEL = 4  # the highest feature level of this version
 AT_REST = ("off", "run", "saved", "failed")
 SETTINGS = ("tags", "notes", "priority", "no_ha", "unmanaged", "is_template", "no_balance", "drain", "possible_owners",
             "preferred_owners", "stop_timeout_s", "restart_on_shutdown", "cold_start_on_lost_save", "max_blackout_ms",

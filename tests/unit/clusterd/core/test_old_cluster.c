@@ -22,9 +22,9 @@ static struct world *old_world(uint64_t start)
 	struct disk *disk = &world->machines[1].disk;
 	const struct buf *cluster;
 
-	world_raise_level(world, FEATURE_THIRD);
+	world_raise_level(world, feature_table.max);
 	world_settle(world, 1000);
-	CU_ASSERT_EQUAL(feature_level(core_state(world_core(world, 1))), FEATURE_THIRD);
+	CU_ASSERT_EQUAL(feature_level(core_state(world_core(world, 1))), feature_table.max);
 	for (unsigned node = 1; node <= 3; node++)
 		world_kill_daemon(world, node);
 	cluster = idmap_get(&disk->records[WIRE__TABLE__TABLE_CLUSTER], 1);

@@ -18,9 +18,9 @@
 #include "wire/command.h"
 
 /* The texts about this version, and about a cluster at the level of the next one. */
-#define KNOWS_THIS "knows 3"
-#define AT_NEXT "at feature level 4 now"
-static_assert(FEATURE_NEXT == 4, "texts in this file name the levels");
+#define KNOWS_THIS "knows 4"
+#define AT_NEXT "at feature level 5 now"
+static_assert(FEATURE_NEXT == 5, "texts in this file name the levels");
 
 static const struct state *state_of(struct world *world, unsigned node)
 {
@@ -248,10 +248,10 @@ static void expect_left_out(struct world *world, unsigned node)
 	CU_ASSERT_FALSE(is_open(world, node));
 	CU_ASSERT_TRUE(says(why_not(world, node),
 			    "left out: the clusterd here (this version) knows feature levels up to "
-			    "3, but the cluster is at 4: install a newer version here"));
+			    "4, but the cluster is at 5: install a newer version here"));
 	CU_ASSERT_NOT_EQUAL(record->state, WIRE__NODE__STATE__UP);
 	CU_ASSERT_TRUE(says(record->left_out, "the clusterd there (this version) knows feature "
-					      "levels up to 3, but the cluster is at 4"));
+					      "levels up to 4, but the cluster is at 5"));
 }
 
 static void test_old_one_comes_back(void)
@@ -335,7 +335,7 @@ static void test_too_few_know(void)
 		CU_ASSERT_FALSE(is_open(world, node));
 		CU_ASSERT_TRUE(says(why_not(world, node), "n2 cannot take part: the clusterd "
 							  "there (this version) knows feature "
-							  "levels up to 3"));
+							  "levels up to 4"));
 	}
 	world_kill_daemon(world, 2);
 	world_install(world, 2, &build_next);
