@@ -3,6 +3,7 @@
  * The vm agent of a node that has processors of its own, for the lab, whose nodes are one machine.
  * It reports libvirt's facts, but the host-model from /etc/lab/cpu.xml if that exists, and only the
  * load of the node's own guests. While /etc/lab/endless exists, it gives no migration up.
+ * While /etc/lab/idle exists, no guest seems to use or to wait for a CPU.
  * tests/lab/lib/load.sh explains /etc/lab/cpus, /etc/lab/crowded and /run/lab/cgroup.
  */
 #include <stdio.h>
@@ -77,6 +78,8 @@ int __wrap_usage_of_guest(pid_t pid, bool whole, struct usage *ret)
 		ret->cpu_us += ret->cpu_wait_us;
 		ret->cpu_wait_us = 0;
 	}
+	if (access("/etc/lab/idle", F_OK) == 0)
+		ret->cpu_us = ret->cpu_wait_us = 0;
 	return r;
 }
 

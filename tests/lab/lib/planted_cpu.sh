@@ -8,12 +8,8 @@ plant() { # NODE SCRIPT
 	lab exec "$1" bash -c '
 		set -e
 		virsh domcapabilities --virttype qemu |
-			sed -n "/<mode name=.host-model./,/<\/mode>/p" | sed "$0" >/etc/lab/cpu.xml
-		mkdir -p /etc/lab/agents
-		ln -sf "$1"/agents/clusterd-* /etc/lab/agents
-		ln -sf "$1/tests/agents/clusterd-agent-vm-planted" /etc/lab/agents/clusterd-agent-vm
-		sed -i "s|^agent_dir = .*|agent_dir = /etc/lab/agents|" /etc/clusterd/clusterd.conf' \
-		"$2" "$LAB_BUILD"
+			sed -n "/<mode name=.host-model./,/<\/mode>/p" | sed "$0" >/etc/lab/cpu.xml' "$2"
+	lab exec "$1" bash "$lab_home/lib/plant_agent.sh" "$LAB_BUILD"
 	lab service "$1" restart clusterd
 }
 

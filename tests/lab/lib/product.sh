@@ -53,6 +53,10 @@ product_configure() {
 		libvirt_uri = qemu:///system
 		memory_mib = $(told_memory_mib)
 	END
+	if [[ $idle == yes ]]; then
+		bash "$lab_home/lib/plant_agent.sh" "$LAB_BUILD" "$disk"
+		touch "$disk/etc/lab/idle"
+	fi
 	# What comes now is the administrator's; without a clusterd, libvirt's hook would refuse guests.
 	[[ $bare == no ]] || return 0
 	[[ $create == yes ]] || install -m 0400 "$dir/secret.key" "$disk/etc/clusterd/secret.key"

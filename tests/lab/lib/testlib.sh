@@ -152,13 +152,7 @@ add() {
 tell_own_load() { # NODE...
 	local node
 	for node; do
-		# shellcheck disable=SC2016	# the inner shell expands it
-		lab exec "$node" bash -c '
-			mkdir -p /etc/lab/agents
-			ln -sf "$0"/agents/clusterd-* /etc/lab/agents
-			ln -sf "$0/tests/agents/clusterd-agent-vm-planted" /etc/lab/agents/clusterd-agent-vm
-			sed -i "s|^agent_dir = .*|agent_dir = /etc/lab/agents|" /etc/clusterd/clusterd.conf' \
-			"$LAB_BUILD"
+		lab exec "$node" bash "$lab_home/lib/plant_agent.sh" "$LAB_BUILD"
 		lab service "$node" restart clusterd
 	done
 	until_true "all are up" all_up
@@ -467,7 +461,7 @@ new_lines() { # FILE
 	tail -c +$((from + 1)) "$file" 2>/dev/null || true
 }
 
-logs_of_nodes() { ls "$lab_dir"/nodes/*/console.log "$lab_dir"/nodes/*/var/log/clusterd.log 2>/dev/null; }
+logs_of_nodes() { ls "$lab_dir"/nodes/*/console.log "$lab_dir"/nodes/*/var/log/clusterd.log 2>/dev/null || true; }
 
 healthy() {
 	until_true "the cluster is healthy" all_up

@@ -81,7 +81,7 @@ wait_for_nodes() {
 command_up() {
 	local words
 	choose_walls "${LAB_WALLS:-netns}"
-	nodes=3 bare=no coefficient_ms=125 realtime=yes links=1 create=no cpus=
+	nodes=3 bare=no coefficient_ms=125 realtime=yes links=1 create=no idle=no cpus=
 	other_nodes='' other_root='' far_nodes='' has_vault='' near=${LAB_NEAR:-}
 	choose_network
 	storage='' confined=$default_confined luns=1 lun_mib=4096 dlm_fence=${LAB_DLM_FENCE:-$lab_home/lib/vm/fence-all}
@@ -90,6 +90,7 @@ command_up() {
 		case $1 in
 		--bare) bare=yes ;;
 		--create) create=yes ;;
+		--idle) idle=yes ;;
 		--no-realtime) realtime=no ;;
 		-n | --token | --coefficient | --memory)
 			[[ ${2:-} =~ ^[1-9][0-9]{0,7}$ ]] || misuse "$1 wants a positive number"

@@ -320,16 +320,10 @@ class Migrate(Step):
         if with_plan and self.args["to"] and not self.has("--with-disks"):
             answer = world.ctl("why-not", bare(self.vm), self.args["to"], site=self.site(world))
             self.why_not = answer.data if answer.status in (0, 1) and "ok" in (answer.data or {}) else None
-        loads = with_plan and self.loads(world)
         super().do(world, before, with_plan)
-        self.has_same_loads = with_plan and self.loads(world) == loads
-
-    def loads(self, world):
-        return [node["load"] for node in world.ctl("node", "list", site=self.site(world), quiet=True).data or [] if "load" in node]
 
     def effect(self, before, after):
-        """The cluster's own choice is that of its plan, unless a node has reported another load since."""
-        node = self.args["to"] or (self.plan and self.plan.status == 0 and self.has_same_loads and self.plan.data.get("node"))
+        node = self.args["to"] or (self.plan and self.plan.status == 0 and self.plan.data.get("node"))
         return {"node": node} if node else {}
 
     def judge(self, world, model, before, after):

@@ -102,10 +102,13 @@ def new_world(shape):
         if shape == "mixed":
             build = Path(subprocess.check_output([TOP / "tests/released", "build", "last"], text=True).strip()).resolve()
         os.environ.update(LAB_BUILD=str(build), LAB_QEMU_CONF=FEW_QUESTIONS)
+        # Each node would report the whole machine's load, at a moment of its own. A report that comes between a plan and
+        # its command would then change the node that the cluster chooses.
         if shape in MACHINES:
-            lab = Machines("--storage=lio" if shape in WITH_LUN else "--storage", "--lun-size", LUN_MIB, "--token", 20000)
+            lab = Machines("--idle", "--storage=lio" if shape in WITH_LUN else "--storage", "--lun-size", LUN_MIB,
+                           "--token", 20000)
         else:
-            lab = Lab("--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
+            lab = Lab("--idle", "--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
         lab.dir.parent.rmdir()
         lab.dir, lab.keep = place / "lab", True
         # A signal may also arrive while the lab comes up.
