@@ -7,6 +7,9 @@ nas=nfs:10.77.0.254
 nas_dir=$lab_dir/nas
 in_world() { nsenter -t "$(cat "$lab_dir/world.pid")" -m -n -p "$@"; }
 signal_nas() { in_world kill "-$1" "$(cat "$nas_dir/pid")"; }
+# No lease grows older between these two, which a lab may call once.
+stop_nas_clock() { touch "$nas_dir/clock.stop"; }
+start_nas_clock() { touch "$nas_dir/clock.go"; }
 
 # It exports these folders of $nas_dir, or else /vms, /store, and /squashed, where root has no rights. It ends with the lab.
 # shellcheck disable=SC2120
@@ -26,7 +29,9 @@ start_nas() { # [FOLDER...]
 		echo "EXPORT { Export_Id = $((++id)); Path = $nas_dir/$folder; Pseudo = /$folder; Protocols = 4;
 			Access_Type = RW; Squash = $squash; SecType = sys; FSAL { Name = VFS; } }"
 	done >>"$nas_dir/conf"
-	in_world ganesha.nfsd -f "$nas_dir/conf" -L "$lab_dir/nas.log" -p "$nas_dir/pid" </dev/null >/dev/null 2>&1 3>&-
+	done_ gcc -O2 -shared -fPIC -o "$nas_dir/held_clock.so" "$lab_home/lib/held_clock.c"
+	in_world env LD_PRELOAD="$nas_dir/held_clock.so" HELD_CLOCK="$nas_dir/clock" \
+		ganesha.nfsd -f "$nas_dir/conf" -L "$lab_dir/nas.log" -p "$nas_dir/pid" </dev/null >/dev/null 2>&1 3>&-
 	until_true "the NFS server is up" grep -s 'SERVER INITIALIZED' "$lab_dir/nas.log"
 }
 

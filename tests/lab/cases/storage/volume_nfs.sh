@@ -8,8 +8,8 @@
 . "$lab_home/lib/volumes.sh"
 . "$lab_home/lib/nas.sh"
 name=on-nfs
-# Linux's own server has 90 s, which emulated nodes can take for their first start.
-nas_lease_s=120
+# That is the lease of Linux's own server.
+nas_lease_s=90
 
 start_nas
 done_ ctl volume add data1 "$nas:/vms" --timeout 600s
@@ -17,15 +17,17 @@ add_on_volume $name data1 n3
 put_mark $name kept
 
 may_fence n3
+# Emulated nodes can take longer than a lease for their first start. Real ones start at once, and meet all of the lease.
+stop_nas_clock
 lab kill n3
 count=$(ticks $name)
+until_true "a start has met the dead node's lock" happened any "vm $name" 'text~an NFS lock'
+start_nas_clock
 runs_elsewhere() { runs_on $name n1 || runs_on $name n2; }
 until_true "the VM runs elsewhere" runs_elsewhere
-events=$(ctl events --json)
 until_true "it ticks there" ticked_on $name "$(owner $name)" "$count"
 done_ ctl vm stop $name --force
 equal "the mark on its disk" kept "$(mark_in n1 /clusterstorage/data1/$name/vda.raw)"
 lab start n3
 until_true "all are up" all_up
 remove_volume data1 $name
-[[ $events == *"an NFS lock"* ]] || skip "no start has met the lock: the first one came after the lease"
