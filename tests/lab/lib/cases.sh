@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The list of cases, and which of them a run takes.
+# The list of cases, and what each of them needs.
 #
 # A case says in its first lines what it needs:
 #   # lab: fresh [OPTIONS OF lab up]    a lab of its own (else one that others used)
@@ -8,16 +8,25 @@
 #   # lab: none                         it starts what it needs by itself; a lab in $lab_dir is removed for it
 #   # set: SET                          one of $sets
 #   # alone: WHY                        no other case runs beside it
-#   # setup: extra                      the packages of tools/setup extra
-#   # build: last|second|first          nodes begin with that release (tests/released)
-#   # limit: SECONDS                    (else 400); $LAB_LIMIT goes before it
+#   # always: check|ci                  tools/check takes it each time, or only .ci/run does
+#   # setup: WORD...                    extra: the packages of tools/setup extra; debian: the root of the other Debian;
+#                                       packages: clusterd's own, in $LAB_PACKAGES
+#   # build: last|second|first          it needs that release (tests/released), and the nodes of its lab begin with it
+#   # limit: SECONDS                    (else 400) for which it may print nothing; $LAB_LIMIT goes before it
 
 readonly sets='core machines more long storage bench'
-# A turn has one in so many cases of the set more, and so many other cases that can run side by side.
-readonly more_turns=5 long_in_turn=3
 
 cases() { basename -s .sh "$lab_home"/cases/*/*.sh | LC_ALL=C sort; }
-header() { sed -n "1,12s/^# $2: //p" "$lab_home"/cases/*/"$1.sh"; } # CASE KEY
+# It starts no program, because a list of all cases calls it a thousand times.
+header() { # CASE KEY [DEFAULT]
+	local files=("$lab_home"/cases/*/"$1.sh") lines line
+	mapfile -t -n 12 lines <"${files[0]}"
+	for line in "${lines[@]}"; do
+		[[ $line != "# $2: "* ]] || { echo "${line#*: }" && return; }
+	done
+	printf %s "${3:-}"
+}
+limit_of() { header "$1" limit 400; } # CASE
 
 # Whole machines miss their deadlines beside other labs, and a bench would measure those.
 runs_alone() { [[ $(header "$1" lab) =~ ^(vm|none) || -n $(header "$1" alone) ]]; } # CASE
@@ -32,42 +41,27 @@ cases_of() { # SET...
 # Cases with a lab of their own come first, so that a shared lab is started only once; then the long
 # ones, so that all workers end at about the same time.
 in_order() { # CASE...
-	local name limit
+	local name
 	for name; do
-		limit=$(header "$name" limit)
-		echo "$(header "$name" lab);${limit:-400};$name"
+		echo "$(header "$name" lab);$(limit_of "$name");$name"
 	done | LC_ALL=C sort -s -t ';' -k 1,1r -k 2,2nr | cut -d ';' -f 3
 }
 
-# Prints the cases that take minutes, in lines of which a turn has one.
-long_turns() {
-	local name together=()
-	for name in $(cases_of long storage bench); do
-		if runs_alone "$name"; then echo "$name"; else together+=("$name"); fi
-	done
-	xargs -rn $long_in_turn <<<"${together[*]}"
-}
+cases_always() { grep -lx "# always: $1" "$lab_home"/cases/*/*.sh | xargs -r basename -s .sh; } # check|ci
 
-# Each clone of a commit has the same number, so a run before a push tries what the run after it will.
-number_of_tree() {
-	local hash
-	hash=$(git -C "$lab_home" rev-parse 'HEAD^{tree}' 2>/dev/null || cat "$lab_home"/cases/*/*.sh | sha1sum)
-	echo $((16#${hash:0:12}))
-}
-
-cases_of_turn() { # NUMBER
-	local lines
-	cases_of more | awk "NR % $more_turns == $(($1 % more_turns))"
-	mapfile -t lines < <(long_turns)
-	tr ' ' '\n' <<<"${lines[$1 / more_turns % ${#lines[@]}]}"
-}
-
-# Fails for a case that no run of .ci/run would ever take.
-check_cases() {
-	local name taken wrong=0 lines
-	taken=$(cases_of core machines more && long_turns | tr ' ' '\n')
+# The columns are the name, the limit, whether it runs alone, who always takes it, and what it needs.
+print_table() {
+	local name
 	for name in $(cases); do
-		grep -qxF "$name" <<<"$taken" && continue
+		echo "$name;$(limit_of "$name");$(! runs_alone "$name" || echo alone);$(
+			header "$name" always);$(header "$name" setup) $(header "$name" build)"
+	done
+}
+
+check_cases() {
+	local name wrong=0
+	for name in $(cases); do
+		[[ " $sets " != *" $(header "$name" set) "* ]] || continue
 		echo "the case $name is in no set: add '# set: SET' to its first lines, with one of: $sets"
 		wrong=1
 	done
@@ -75,7 +69,6 @@ check_cases() {
 		echo "two cases have the name $name"
 		wrong=1
 	done
-	lines=$(long_turns | wc -l)
-	echo "run-tests: $(cases | wc -l) cases, $((lines * more_turns)) different turns"
+	echo "run-tests: $(cases | wc -l) cases"
 	return $wrong
 }

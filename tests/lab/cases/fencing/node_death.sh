@@ -2,6 +2,7 @@
 # a node dies: proof, restart by priority, and its return
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: core
+# always: check
 may_fence n3
 set_for_now vm.starts_per_node 1
 # All VMs run on n3. Only n2 may take them when n3 dies, so the order of their starts is visible.

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 2
 # set: core
+# always: ci
 # alone: its guests keep the CPUs busy
 # limit: 900
 

@@ -2,6 +2,7 @@
 # a node is drained: each VM leaves it in its own way, or stays; near the deadline with a longer pause
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: core
+# always: ci
 # limit: 840
 declare -A first_boot
 names="drain-live drain-quick drain-stop drain-leave"

@@ -2,6 +2,7 @@
 # live migration around the cluster, targets that are refused, cancel
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: core
+# always: check
 # limit: 600
 name=live
 add_on $name n1

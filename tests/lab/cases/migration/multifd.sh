@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh --create --other-debian n1 --other-debian n2
 # set: long
+# setup: debian
 # limit: 700
 name=multifd
 [[ $(node_of n1 "d['facts']['qemu_version']") == [1-9][0-9].* ]] || skip "needs a machine with Debian 12"

@@ -2,6 +2,7 @@
 # quick migration; a full disk; a restore that fails; no file is left, of a VM that is removed either
 # SPDX-License-Identifier: GPL-2.0-or-later
 # set: core
+# always: check
 name=quick
 add_on $name n1
 one_boot=$(boot $name)
