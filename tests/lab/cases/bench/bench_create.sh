@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: none
 # set: bench
+# setup: packages
 # limit: 900
 . "$lab_home/lib/bench.sh"
 [[ -d ${LAB_PACKAGES:-} ]] || skip "needs LAB_PACKAGES, a folder with the packages of tools/package"

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh --other-debian n3
 # set: long
+# setup: debian
 # limit: 600
 name=mixed plain=mixed-plain pinned=mixed-pinned
 release() { lab exec "$1" sed -n 's/^VERSION_ID="\(.*\)"/\1/p' /etc/os-release; }

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh --other-debian n3
 # set: long
+# setup: debian
 # limit: 900
 old=n2 new=n3
 lab exec n2 grep -q '^VERSION_ID="12"' /etc/os-release || old=n3 new=n2

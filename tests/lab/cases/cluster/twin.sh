@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: none
 # set: long
+# build: last
 # limit: 2400
 "$lab_home/../released" build >/dev/null || skip "this clone lacks the last release"
 env -C "$LAB_BUILD" MAKEFLAGS="-j$(nproc) ${MAKEFLAGS:-}" "$lab_home/../twin/run" || fail "the versions differ, or a test has failed"

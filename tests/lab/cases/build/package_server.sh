@@ -1,0 +1,11 @@
+# shellcheck shell=bash disable=SC2154
+# the packages on a server with systemd: installed, upgraded from the last release below a running guest, removed
+# SPDX-License-Identifier: GPL-2.0-or-later
+# lab: none
+# set: long
+# setup: packages
+# build: last
+# limit: 600
+. "$lab_home/lib/packages.sh"
+released_packages=$("$lab_home/../released" packages) || released_packages=
+package_test run ${released_packages:+"$released_packages"}
