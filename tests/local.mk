@@ -46,7 +46,8 @@ LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a \
 	$(DAEMON_EXT) $(AGENT_EXT) $(CTL_EXT) $(CUNIT_LIBS)
 
 checkers += %D%/daemon/check-daemon %D%/golden/check-golden %D%/lab/check-words \
-	%D%/lab/check-administered %D%/lab/check-sets %D%/tools/test-check %D%/tools/test-checkers
+	%D%/lab/check-administered %D%/lab/check-sets %D%/tools/test-check %D%/tools/test-checkers \
+	%D%/tools/test-patient %D%/tools/test-reach
 # The simulator takes longest, and so begins first.
 TESTS = %D%/sim/check-sim $(unit_tests) $(checkers)
 dist_check_SCRIPTS += $(checkers)
@@ -196,6 +197,9 @@ check_PROGRAMS += %D%/sim/repsim
 	$(COMMON_EXT)
 TESTS += %D%/sim/repsim
 dist_check_SCRIPTS += %D%/sim/check-sim
+# tests/programs builds only what a test needs. The variable keeps Automake's own rule for the log.
+sim_log = %D%/sim/check-sim.log
+$(sim_log): %D%/sim/sim %D%/sim/large %D%/sim/repsim %D%/trace/libtrace.a %D%/unit/libunit.a
 EXTRA_DIST += %D%/sim/README.md %D%/sim/mutants %D%/sim/campaign %D%/regress
 
 # What the load history costs; see tests/bench.
@@ -267,6 +271,7 @@ TESTS += %D%/fault/fail_every_parse
 EXTRA_DIST += %D%/fault/README.md %D%/fault/mutants
 
 EXTRA_DIST += %D%/README.md %D%/golden %D%/lab %D%/package %D%/released
+EXTRA_DIST += %D%/patient %D%/programs %D%/reach %D%/slow.txt
 EXTRA_DIST += %D%/twin/released.c %D%/twin/released.h %D%/twin/run %D%/twin/twin.c %D%/twin/twin.mk
 # What the checker there has left in the build directory is no part of it.
 dist-hook:

@@ -11,6 +11,7 @@ readonly near_network=10.77 far_network=10.87
 readonly ticks_address=10.78.0.254 # ticks arrive here, by wires of their own
 readonly ticks_port=7000
 readonly max_nodes=64
+readonly counters=/dev/shm/clusterd-reach # exists while tests/reach records a case
 
 # fail WHAT WHY DO: the one way to give up.
 fail() {

@@ -98,6 +98,7 @@ build_root() {
 	mount --bind /dev dev
 	mount -t devpts -o newinstance,mode=620,ptmxmode=666 pts dev/pts
 	mount -t tmpfs -o mode=1777 shm dev/shm
+	[[ ! -d $counters ]] || show "$counters"
 	show "$LAB_BUILD"
 	show "$lab_home"
 	pivot_root . .old-root

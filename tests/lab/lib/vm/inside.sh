@@ -39,6 +39,12 @@ mount_all() {
 	mount -t tmpfs -o mode=755 qemu /var/lib/libvirt/qemu
 }
 
+hand_out_counters() {
+	attach counters /run/lab/counters
+	mkdir -m 0777 "$counters"
+	/usr/bin/python3 -IS "$lab_home/../reach/hand_out.py" "$counters" "/run/lab/counters/$(</proc/sys/kernel/random/boot_id)" &
+}
+
 # All cards at once: here, each program takes a while to begin. They have the order
 # in which lib/vm/node.sh names them.
 plug_in() { # NETWORK...
@@ -64,6 +70,7 @@ prepare_storage() {
 trap 'echo o >/proc/sysrq-trigger; sleep 60' EXIT
 # Without a udev, devices have the names that the kernel gives them, in the order of lib/vm/node.sh.
 mount_all
+! grep -qz "^counters" /sys/bus/virtio/drivers/9pnet_virtio/*/mount_tag || hand_out_counters
 hostname "$node"
 modprobe -a virtio_net kvm-amd
 echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6

@@ -56,6 +56,7 @@ mapfile -t devices < <(
 	share root / ,readonly=on
 	share disk "$place" ""
 	share shared "$dir/shared" ""
+	[[ ! -d $counters ]] || share counters "$counters" ""
 )
 kernel_options="console=ttyS0 quiet loglevel=1 mitigations=off cryptomgr.notests no_timer_check"
 # QEMU translates a program again for each address at which it is loaded, so addresses are not random.

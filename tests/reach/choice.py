@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Which tests are due, in which order tests are worth running, and which of them fit into a time. This depends on no clock."""
+
+from collections import defaultdict
+from dataclasses import dataclass
+from enum import IntEnum
+
+from ledger import Ledger
+from pieces import Sources
+
+SIDE_BY_SIDE = 3
+
+
+@dataclass(frozen=True)
+class Test:
+    name: str
+    kind: str  # "case" of the lab, slow "program", or "fast" for all the fast programs together
+    guess_s: int = 60  # its time until one is recorded
+    alone: bool = False
+    always: bool = False  # .ci/run takes it whatever has changed
+    needs: frozenset[str] = frozenset()  # the words of its lines "setup" and "build"
+
+
+class Urgency(IntEnum):
+    CHANGED = 0
+    UNRECORDED = 1
+    OLD = 2
+
+
+@dataclass
+class Candidate:
+    test: Test
+    cost_s: float
+    urgency: Urgency
+    why: str
+
+    @property
+    def is_due(self) -> bool:
+        return self.urgency != Urgency.OLD
+
+
+def cost_s(test: Test, ledger: Ledger) -> float:
+    """The time that a test adds to a run."""
+    seconds = ledger.runs[test.name].seconds if test.name in ledger.runs else test.guess_s
+    return max(seconds, 1) / (1 if test.alone else SIDE_BY_SIDE)
+
+
+def ranked(tests: list[Test], ledger: Ledger, sources: Sources) -> list[Candidate]:
+    """All tests: those whose code has changed, those that were never recorded, and then the others, the oldest first.
+
+    A changed piece has a weight of 1, which its tests share. The test with the most weight for each second comes first.
+    """
+    weights: dict[str, float] = defaultdict(float)
+    files: dict[str, set[str]] = defaultdict(set)
+    for file, piece in ledger.changed(sources):
+        for name, depth in piece.depths.items():
+            weights[name] += depth / sum(piece.depths.values())
+            files[name].add(file)
+    changed, new, others = [], [], []
+    for test in sorted(tests, key=lambda test: test.name):
+        cost, run = cost_s(test, ledger), ledger.runs.get(test.name)
+        if test.name in files:
+            first, *more = sorted(files[test.name])
+            changed.append(Candidate(test, cost, Urgency.CHANGED, f"{first}{f' and {len(more)} more' if more else ''} changed"))
+        elif not run:
+            new.append(Candidate(test, cost, Urgency.UNRECORDED, "it was never recorded"))
+        else:
+            others.append(Candidate(test, cost, Urgency.OLD, f"it last {'was skipped' if run.skipped else 'passed'} at {run.time}"))
+    return (sorted(changed, key=lambda one: -weights[one.test.name] / one.cost_s) + sorted(new, key=lambda one: one.cost_s)
+            + sorted(others, key=lambda one: ledger.runs[one.test.name].time))
+
+
+def fitting(candidates: list[Candidate], seconds: float) -> list[Candidate]:
+    """Takes the candidates in their order, and passes over those that are too long for the rest of the time."""
+    taken = []
+    for one in candidates:
+        if one.cost_s * (1 if one.test.alone else SIDE_BY_SIDE) <= seconds:
+            taken.append(one)
+            seconds -= one.cost_s
+    return taken
+
+
+def in_running_order(candidates: list[Candidate]) -> list[Candidate]:
+    """Tests that can run side by side stay together, but never come before a more urgent test."""
+    return sorted(candidates, key=lambda one: (one.urgency, one.test.alone))

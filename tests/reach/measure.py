@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Finds out what a test reaches: functions by the counters of the measured build, and other files by their times of access."""
+
+import array
+import functools
+import os
+import re
+import shutil
+import subprocess
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+
+from ledger import Reach
+from pieces import WHOLE, Sources, is_product_c
+
+COUNTER_SIZE = 8
+# The header of the ELF note, and as much of the id as counters.c takes for a name.
+BUILD_ID = re.compile(rb"\x04\0\0\0.\0\0\0\x03\0\0\0GNU\0(.{8})", re.S)
+SYMBOL = re.compile(r"^ *\d+: (\w+) +(\w+) (?:FILE .* (\S+)|.* __gcov0\.(\w+)\S*|.* (reach_begin))$", re.M)
+# The fast tests run the whole corpus each time.
+NOT_RECORDED = ("tests/fuzz/corpus/", "tests/reach/ledger")
+# What makes the packages, beside the files that they hold.
+PACKAGING = ("debian/", "m4/", "configure.ac", "Makefile.am", "tools/package", "tools/setup")
+# The test sees its own copy in the place of the sources, and its own folder for counters.
+ENTER = """mount --rbind "$1/build" "$2/build" && mount --rbind "$2" "$1" && mount -t tmpfs shm /dev/shm &&
+mount --mkdir --bind "$3" /dev/shm/clusterd-reach && cd "$1" && shift 3 && exec "$@" """
+
+
+class Unmeasurable(Exception):
+    pass
+
+
+@functools.lru_cache(maxsize=32)
+def counters_of(program: Path) -> list[tuple[str, str, int, int]]:
+    """For each function: the base name of the file that was compiled, its name, and the range of its counters."""
+    listing = subprocess.run(["readelf", "-sW", program], capture_output=True, text=True, check=True).stdout
+    found, file, begin = [], "", 0
+    for address, size, new_file, function, is_begin in SYMBOL.findall(listing):
+        if function:
+            found.append((file, function, int(address, 16), int(size, 0)))
+        elif is_begin:
+            begin = int(address, 16)
+        else:
+            file = os.path.basename(new_file)
+    return [(file, name, (at - begin) // COUNTER_SIZE, (at - begin + size) // COUNTER_SIZE) for file, name, at, size in found]
+
+
+def programs_in(build: Path) -> dict[str, Path]:
+    """The programs by their build ids."""
+    programs = {}
+    for folder, _, names in os.walk(build):
+        for path in (Path(folder, name) for name in names if "." not in name):
+            if path.is_file() and os.access(path, os.X_OK):
+                with open(path, "rb") as file:
+                    if note := BUILD_ID.search(file.read(4096)):
+                        programs[note[1].hex()] = path
+    return programs
+
+
+def packaged_sources(packages: Path, sources: Sources) -> Iterator[str]:
+    """The sources of the packages' scripts, units and rules, known by their base names."""
+    names = set()
+    for package in packages.glob("*.deb"):
+        listing = subprocess.run(["dpkg-deb", "--contents", package], capture_output=True, text=True, check=True).stdout
+        names |= {os.path.basename(line.split()[5]) for line in listing.splitlines() if " ./usr/share/" not in line}
+    for path in sources.paths:
+        if path.startswith(PACKAGING) or (os.path.basename(path).removesuffix(".in") in names and not path.startswith("tests/")):
+            yield path
+
+
+class Place:
+    """Where one test after the other is measured: a copy of the sources that only this test reads, and a folder for counters."""
+
+    def __init__(self, folder: Path, sources: Sources, build: Path) -> None:
+        self.sources, self.build, self.copy, self.counters = sources, build, folder / "sources", folder / "counters"
+        shutil.rmtree(folder, ignore_errors=True)
+        (self.copy / "build").mkdir(parents=True)
+        subprocess.run(["cp", "-a", *(path for path in sources.top.iterdir() if path.name != "build"), self.copy], check=True)
+        self.homes: dict[tuple[str, str], list[str]] = defaultdict(list)
+        for path, name in sources.functions():
+            self.homes["" if path.endswith(".h") else os.path.basename(path), name].append(path)
+        for path in sources.paths:
+            if path.endswith(".c") and not is_product_c(path):
+                self.homes[os.path.basename(path), WHOLE].append(path)
+
+    def command(self, command: list[str]) -> list[str]:
+        """Forgets the last test, and returns the command line that runs the next one here."""
+        shutil.rmtree(self.counters, ignore_errors=True)
+        self.counters.mkdir()
+        self.counters.chmod(0o777)
+        # Python would not read a module that it has compiled.
+        for cache in list(self.copy.rglob("__pycache__")):
+            shutil.rmtree(cache)
+        for path in self.sources.paths:
+            os.utime(self.copy / path, ns=(0, (self.copy / path).stat().st_mtime_ns))
+        return ["unshare", "--mount", "sh", "-c", ENTER, "sh", str(self.sources.top), str(self.copy), str(self.counters), *command]
+
+    def files(self) -> list[str]:
+        """The product's C counts only where it runs, and not where it is compiled or searched."""
+        read = [path for path in self.sources.paths if (self.copy / path).stat().st_atime_ns]
+        if not read:
+            raise Unmeasurable(f"the file system of {self.copy} keeps no times of access: mount it without noatime")
+        return [path for path in read if not is_product_c(path) and not path.startswith(NOT_RECORDED)]
+
+    def functions(self) -> Reach:
+        """A C file of the tests counts as a whole. Programs that another build has made are passed over."""
+        programs = programs_in(self.build)
+        counted: dict[Path, list[array.array[int]]] = defaultdict(list)
+        # Each boot of a whole machine has a folder of its own.
+        for file in self.counters.rglob("*"):
+            if file.name in programs:
+                content = file.read_bytes()
+                counted[programs[file.name]].append(array.array("Q", content[:len(content) // COUNTER_SIZE * COUNTER_SIZE]))
+        taken: dict[tuple[str, str], set[int]] = defaultdict(set)
+        for program, copies in counted.items():
+            for file, name, begin, end in counters_of(program):
+                for counts in copies:
+                    if any(part := counts[begin:end]):
+                        taken[file, name].update(i for i, count in enumerate(part) if count)
+        reach: Reach = defaultdict(dict)
+        for (file, name), branches in taken.items():
+            homes = self.homes.get((file, name)) or self.homes.get(("", name), [])
+            for path in homes:
+                reach[path][name] = max(reach[path].get(name, 0), len(branches))
+            for path in [] if homes else self.homes.get((file, WHOLE), []):
+                reach[path][WHOLE] = 1
+        return reach
