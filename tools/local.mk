@@ -24,8 +24,8 @@ checkers += \
 	%D%/check-pages \
 	%D%/check-style
 
-EXTRA_DIST += %D%/check %D%/compile-commands %D%/copy-sources %D%/demo %D%/on-debian %D%/package \
-	%D%/packages.txt %D%/repository %D%/setup %D%/check-tidy %D%/tidy-exempt.txt .clang-tidy
+EXTRA_DIST += %D%/build %D%/check %D%/compile-commands %D%/copy-sources %D%/demo %D%/lint %D%/on-debian \
+	%D%/package %D%/packages.txt %D%/repository %D%/setup %D%/check-tidy %D%/tidy-exempt.txt .clang-tidy
 
 # What tools/package builds by. Each by itself: dpkg-buildpackage leaves more there.
 EXTRA_DIST += \
