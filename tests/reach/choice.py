@@ -46,7 +46,7 @@ def cost_s(test: Test, ledger: Ledger) -> float:
 
 
 def ranked(tests: list[Test], ledger: Ledger, sources: Sources) -> list[Candidate]:
-    """All tests: those whose code has changed, those that were never recorded, and then the others, the oldest first.
+    """All tests: those that failed, those whose code has changed, those that were never recorded, and the others by their age.
 
     A changed piece has a weight of 1, which its tests share. The test with the most weight for each second comes first.
     """
@@ -56,18 +56,20 @@ def ranked(tests: list[Test], ledger: Ledger, sources: Sources) -> list[Candidat
         for name, depth in piece.depths.items():
             weights[name] += depth / sum(piece.depths.values())
             files[name].add(file)
-    changed, new, others = [], [], []
+    failed, changed, new, others = [], [], [], []
     for test in sorted(tests, key=lambda test: test.name):
         cost, run = cost_s(test, ledger), ledger.runs.get(test.name)
-        if test.name in files:
+        if run and run.result == "failed":
+            failed.append(Candidate(test, cost, Urgency.CHANGED, "it has failed"))
+        elif test.name in files:
             first, *more = sorted(files[test.name])
             changed.append(Candidate(test, cost, Urgency.CHANGED, f"{first}{f' and {len(more)} more' if more else ''} changed"))
         elif not run:
             new.append(Candidate(test, cost, Urgency.UNRECORDED, "it was never recorded"))
         else:
-            others.append(Candidate(test, cost, Urgency.OLD, f"it last {'was skipped' if run.skipped else 'passed'} at {run.time}"))
-    return (sorted(changed, key=lambda one: -weights[one.test.name] / one.cost_s) + sorted(new, key=lambda one: one.cost_s)
-            + sorted(others, key=lambda one: ledger.runs[one.test.name].time))
+            others.append(Candidate(test, cost, Urgency.OLD, f"it last ran at {run.time} ({run.result})"))
+    return (failed + sorted(changed, key=lambda one: -weights[one.test.name] / one.cost_s)
+            + sorted(new, key=lambda one: one.cost_s) + sorted(others, key=lambda one: ledger.runs[one.test.name].time))
 
 
 def fitting(candidates: list[Candidate], seconds: float) -> list[Candidate]:
@@ -81,5 +83,11 @@ def fitting(candidates: list[Candidate], seconds: float) -> list[Candidate]:
 
 
 def in_running_order(candidates: list[Candidate]) -> list[Candidate]:
-    """Tests that can run side by side stay together, but never come before a more urgent test."""
-    return sorted(candidates, key=lambda one: (one.urgency, one.test.alone))
+    """A test that runs alone waits until all others have ended, so it lets a few of the equally urgent ones go first."""
+    order, rest = [], list(candidates)
+    while rest:
+        batch = [rest[0]] if rest[0].test.alone else [
+            one for one in rest if not one.test.alone and one.urgency == rest[0].urgency][:2 * SIDE_BY_SIDE]
+        order += batch
+        rest = [one for one in rest if one not in batch]
+    return order

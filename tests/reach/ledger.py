@@ -14,6 +14,7 @@ from pathlib import Path
 from pieces import DIGEST_SIZE, DIGITS, Sources
 
 FEW = 10  # A piece keeps at most so many tests.
+RESULTS = ("passed", "skipped", "failed")
 HEAD = "# Written by tools/check due and tools/check record. README.md describes this file; do not edit it.\n"
 
 # For each file, the depth to which a test went into each piece: the number of its counted branches that were taken.
@@ -26,11 +27,11 @@ class Damaged(Exception):
 
 @dataclass
 class Run:
-    """The last run of a test that did not fail."""
+    """The last run of a test that did not fail. Only the result tells of a later failure."""
     id: str
     time: str
     seconds: int
-    skipped: bool = False
+    result: str
 
 
 @dataclass
@@ -39,12 +40,12 @@ class Piece:
     depths: dict[str, int] = field(default_factory=dict)
 
     def add(self, test: str, depth: int, price: Callable[[str], float]) -> None:
-        """Only the tests that go deeper than most are kept. If none does, the cheapest one stands for all."""
+        """Only the tests that go deeper than most are kept. If none does, the two cheapest stand for all."""
         self.depths[test] = min(depth, len(DIGITS) - 1)
         ranked = sorted(self.depths, key=lambda name: (-self.depths[name], price(name), name))
         if len(ranked) > FEW:
             self.floor = max(self.floor, self.depths[ranked[FEW]])
-        kept = [name for name in ranked if self.depths[name] > self.floor] or ranked[:1]
+        kept = ranked[:2] + [name for name in ranked[2:] if self.depths[name] > self.floor]
         self.depths = {name: self.depths[name] for name in kept}
 
 
@@ -60,7 +61,7 @@ class Ledger:
             try:
                 if line.startswith("test "):
                     _, id, name, time, seconds, result = line.split()
-                    ledger.runs[name] = Run(id, time, int(seconds), {"passed": False, "skipped": True}[result])
+                    ledger.runs[name] = Run(id, time, int(seconds), RESULTS[RESULTS.index(result)])
                     names[id] = name
                 elif not line.startswith("#"):
                     file, words = line.split("\t")
@@ -71,7 +72,7 @@ class Ledger:
         return ledger
 
     def write(self, path: Path) -> None:
-        lines = [f"test {run.id} {name} {run.time} {run.seconds} {'skipped' if run.skipped else 'passed'}\n"
+        lines = [f"test {run.id} {name} {run.time} {run.seconds} {run.result}\n"
                  for name, run in sorted(self.runs.items())]
         for file, pieces in sorted(self.files.items()):
             if pieces:
@@ -85,13 +86,13 @@ class Ledger:
         return DIGITS[piece.floor] + "".join(tests) if tests or piece.floor else ""
 
     def note(self, test: str, time: str, seconds: int, reach: Reach, sources: Sources, price: Callable[[str], float],
-             skipped: bool = False) -> None:
+             result: str = "passed") -> None:
         """Replaces all that is known of a test."""
         taken = {run.id for name, run in self.runs.items() if name != test}
         id = self.runs[test].id if test in self.runs else next(
             id for id in map("".join, itertools.product(DIGITS, repeat=2)) if id not in taken)
         self.forget([test], sources)
-        self.runs[test] = Run(id, time, seconds, skipped)
+        self.runs[test] = Run(id, time, seconds, result)
         for file, depths in reach.items():
             for name, depth in depths.items():
                 self.files[file].setdefault(sources.pieces(file)[name], Piece()).add(test, depth, price)

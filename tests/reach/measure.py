@@ -21,7 +21,7 @@ SYMBOL = re.compile(r"^ *\d+: (\w+) +(\w+) (?:FILE .* (\S+)|.* __gcov0\.(\w+)\S*
 # The fast tests run the whole corpus each time.
 NOT_RECORDED = ("tests/fuzz/corpus/", "tests/reach/ledger")
 # What makes the packages, beside the files that they hold.
-PACKAGING = ("debian/", "m4/", "configure.ac", "Makefile.am", "tools/package", "tools/setup")
+PACKAGING = ("debian/", "m4/", "configure.ac", "Makefile.am", "autogen.sh", "tools/package", "tools/setup")
 # The test sees its own copy in the place of the sources, and its own folder for counters.
 ENTER = """mount --rbind "$1/build" "$2/build" && mount --rbind "$2" "$1" && mount -t tmpfs shm /dev/shm &&
 mount --mkdir --bind "$3" /dev/shm/clusterd-reach && cd "$1" && shift 3 && exec "$@" """
@@ -65,7 +65,8 @@ def packaged_sources(packages: Path, sources: Sources) -> Iterator[str]:
         listing = subprocess.run(["dpkg-deb", "--contents", package], capture_output=True, text=True, check=True).stdout
         names |= {os.path.basename(line.split()[5]) for line in listing.splitlines() if " ./usr/share/" not in line}
     for path in sources.paths:
-        if path.startswith(PACKAGING) or (os.path.basename(path).removesuffix(".in") in names and not path.startswith("tests/")):
+        is_packaged = path.endswith(".mk") or os.path.basename(path).removesuffix(".in") in names
+        if path.startswith(PACKAGING) or (is_packaged and not path.startswith("tests/")):
             yield path
 
 
@@ -92,13 +93,13 @@ class Place:
         # Python would not read a module that it has compiled.
         for cache in list(self.copy.rglob("__pycache__")):
             shutil.rmtree(cache)
-        for path in self.sources.paths:
+        for path in (*self.sources.paths, *self.sources.folders):
             os.utime(self.copy / path, ns=(0, (self.copy / path).stat().st_mtime_ns))
         return ["unshare", "--mount", "sh", "-c", ENTER, "sh", str(self.sources.top), str(self.copy), str(self.counters), *command]
 
     def files(self) -> list[str]:
         """The product's C counts only where it runs, and not where it is compiled or searched."""
-        read = [path for path in self.sources.paths if (self.copy / path).stat().st_atime_ns]
+        read = [path for path in (*self.sources.paths, *self.sources.folders) if (self.copy / path).stat().st_atime_ns]
         if not read:
             raise Unmeasurable(f"the file system of {self.copy} keeps no times of access: mount it without noatime")
         return [path for path in read if not is_product_c(path) and not path.startswith(NOT_RECORDED)]

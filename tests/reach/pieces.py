@@ -23,6 +23,11 @@ SCRIPT_COMMENT = re.compile(rf"({STRING}|`(?:\\.|[^`\\])*`)|\{{/\*(?:(?!\*/).)*\
 PYTHON_COMMENT = re.compile(rf'''(?:\A|(?<=:\n)|(?<=\n\n)) *""".*?"""$|(""".*?"""|{STRING})|#[^\n]*''', re.S | re.M)
 # The first line names the interpreter, and these lines of a case choose its lab.
 HASH_COMMENT = re.compile(rf"(\A#!.*|^# (?:lab|build|setup): .*|{STRING})|(?:^|[ \t])#.*", re.M)
+OTHER_COMMENTS = {(".m4", ".ac"): r"\bdnl\b.*", (".sql",): r"--.*", (".xml", ".html"): r"(?s)<!--.*?-->",
+                  # The lists of sources and of unit tests change with most commits, and say nothing about the packages.
+                  (".mk",): r"\\\n|\S+\.[ch](?!\S)|(?:unit_tests \+=\s*)?tests/unit/\S+"}
+TEST_HEADER = re.compile(r'^#include "(tests/[^"]+)"', re.M)
+EMBEDDED = re.compile(r'^#include "([^"]+\.\w+)\.h"', re.M)
 C_TOKEN = re.compile(rf"^[ \t]*#.*|{STRING}|\w+|\S", re.M)
 WORD = re.compile(r"[A-Za-z_]\w*|(?<=\")[\w/]+\.def(?=\")")
 OPENING, CLOSING = frozenset("([{"), frozenset(")]}")
@@ -56,6 +61,9 @@ def code_of(path: str, content: bytes) -> bytes:
         return " ".join(c_tokens(text)).encode()
     if path.endswith((".js", ".mjs", ".ts", ".tsx", ".css")):
         return " ".join(without(SCRIPT_COMMENT, text).split()).encode()
+    for endings, comment in OTHER_COMMENTS.items():
+        if path.endswith(endings):
+            return " ".join(re.sub(comment, " ", without(HASH_COMMENT, text)).split()).encode()
     is_python = path.endswith(".py") or "python" in text.partition("\n")[0]
     text = without(HASH_COMMENT if not is_python else PYTHON_COMMENT, re.sub(r"\A(#.*\n)+", "", text) if is_python else text)
     return "\n".join(line.rstrip() for line in text.splitlines() if line.strip()).encode()
@@ -106,17 +114,26 @@ class Sources:
         # By file and name. The file is "" for a value that other files can name, too.
         self._values: dict[tuple[str, str], list[str]] = defaultdict(list)
         self._named: dict[tuple[str, str], str] = {}
+        # A test that lists a folder of data depends on the names in it. Each key ends with a slash.
+        self.folders: dict[str, list[str]] = {}
         for path in sorted(self.paths):
+            if path.startswith("tests/"):
+                self.folders.setdefault(path.rpartition("/")[0] + "/", []).append(path)
             if is_product_c(path):
                 self._read_c(path)
             elif path.endswith(".def"):
                 self._read_rows(path)
+        self.folders = {folder: paths for folder, paths in self.folders.items()
+                        if not any(path.endswith((".c", ".py", ".sh", ".md")) for path in paths)}
         self.pieces = functools.cache(self._pieces)
 
     def _read_c(self, path: str) -> None:
-        for whole, outer in statements(c_tokens((self.top / path).read_text(errors="replace"))):
+        text = (self.top / path).read_text(errors="replace")
+        # The build turns a script into the header SCRIPT.h, which belongs to all functions of the file that includes it.
+        embedded = [digest(code_of(file, (self.top / file).read_bytes())) for file in EMBEDDED.findall(text) if file in self.paths]
+        for whole, outer in statements(c_tokens(text)):
             if name := function_name(outer):
-                self._functions[path].setdefault(name, []).extend(whole)
+                self._functions[path].setdefault(name, []).extend(whole + embedded)
                 continue
             is_shared = path.endswith(".h") or ("=" in outer and "static" not in outer)
             for name, value in declared(whole, outer):
@@ -155,11 +172,17 @@ class Sources:
 
     def _pieces(self, path: str) -> dict[str, str]:
         """The digests of a file's pieces by their names. A file that is gone has none."""
+        if path in self.folders:
+            return {WHOLE: digest(" ".join(self.folders[path]).encode())}
         if path not in self.paths:
             return {}
         if is_product_c(path):
             return {name: self._digest(path, tokens) for name, tokens in self._functions[path].items()}
-        return {WHOLE: digest(code_of(path, (self.top / path).read_bytes()))}
+        files = [path]
+        for file in files if path.endswith(".c") else []:
+            headers = TEST_HEADER.findall((self.top / file).read_text(errors="replace"))
+            files += [header for header in dict.fromkeys(headers) if header in self.paths and header not in files]
+        return {WHOLE: digest(b"".join(code_of(file, (self.top / file).read_bytes()) for file in files))}
 
     def functions(self) -> Iterator[tuple[str, str]]:
         """Yields the file and the name of each function of the product."""

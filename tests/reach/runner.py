@@ -2,6 +2,7 @@
 """Runs tests in their order, several side by side where they allow it, until a deadline."""
 
 import contextlib
+import math
 import os
 import re
 import signal
@@ -14,6 +15,7 @@ from pathlib import Path
 from choice import SIDE_BY_SIDE, Test
 
 SKIPPED = 77
+GRACE_S = 300
 SLOTS = SIDE_BY_SIDE if len(os.sched_getaffinity(0)) > 1 else 1
 
 
@@ -24,6 +26,7 @@ class Job:
     slot: int
     log: Path
     commands: list[list[str]]
+    expected_s: float = math.inf
     begun: float = field(default_factory=time.monotonic)
     process: subprocess.Popen[bytes] | None = None
 
@@ -37,11 +40,17 @@ class Job:
             self.start_next()
         return self.process.returncode is not None
 
+    def status(self) -> int:
+        assert self.process and self.process.returncode is not None
+        return self.process.returncode
+
+    def is_overdue(self) -> bool:
+        return time.monotonic() - self.begun > 2 * self.expected_s + GRACE_S
+
     def skip_reason(self) -> str | None:
         """tests/programs and run-tests print the same line, but only the former has an exit status for it."""
-        assert self.process
         found = re.search(r"^skipped +[^:]*: (.*)", self.output(), re.M)
-        is_skipped = self.process.returncode == SKIPPED or (self.process.returncode == 0 and self.test.kind == "case")
+        is_skipped = self.status() == SKIPPED or (self.status() == 0 and self.test.kind == "case")
         return found[1] if found and is_skipped else None
 
     def output(self) -> str:
@@ -58,13 +67,22 @@ def end(jobs: list[Job]) -> None:
         process.wait()
 
 
-def run(tests: list[Test], deadline: float, job_for: Callable[[Test, int], Job | None]) -> Iterator[Job]:
-    """Yields each job when it has ended. Those that still run at the deadline are ended, and not yielded."""
+def run(tests: list[Test], deadline: float, job_for: Callable[[Test, int], Job | None],
+        needs_quiet: Callable[[Test], bool] = lambda test: False) -> Iterator[Job]:
+    """Yields each job when it has ended.
+
+    A job that still runs at the deadline is ended, and not yielded. But one that is long overdue may hang, so it is left to its
+    own limit, and judged.
+    """
     waiting, running = list(tests), list[Job]()
     try:
-        while (waiting or running) and time.monotonic() < deadline:
+        while waiting or running:
+            if time.monotonic() >= deadline:
+                waiting, cut = [], [job for job in running if not job.is_overdue()]
+                running = [job for job in running if job not in cut]
+                end(cut)
             free = set(range(SLOTS)) - {job.slot for job in running}
-            if waiting and free and not (running and (waiting[0].alone or running[0].test.alone)):
+            if waiting and free and not (running and (waiting[0].alone or running[0].test.alone or needs_quiet(waiting[0]))):
                 if job := job_for(waiting.pop(0), min(free)):
                     running.append(job)
                     job.start_next()

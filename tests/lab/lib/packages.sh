@@ -14,3 +14,11 @@ on_other_debian() { # SCRIPT
 	need_programs debootstrap:debootstrap
 	"$lab_home/../../tools/on-debian" $other_debian sh -c "$1" || fail "it has failed on Debian $other_debian"
 }
+
+# Sets $released_packages, or fails. Returns 1 if this clone's history does not go back to the last release.
+find_released_packages() {
+	local status=0
+	released_packages=$("$lab_home/../released" packages) || status=$?
+	((status == 0 || status == 77)) || fail "the last release could not be built"
+	return $((status != 0))
+}

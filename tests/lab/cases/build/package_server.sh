@@ -7,5 +7,9 @@
 # build: last
 # limit: 600
 . "$lab_home/lib/packages.sh"
-released_packages=$("$lab_home/../released" packages) || released_packages=
-package_test run ${released_packages:+"$released_packages"}
+if find_released_packages; then
+	package_test run "$released_packages"
+else
+	package_test run
+	skip "it has passed, but without the upgrade from the last release, which this clone lacks"
+fi

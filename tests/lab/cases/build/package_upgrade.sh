@@ -7,5 +7,5 @@
 # build: last
 # limit: 900
 . "$lab_home/lib/packages.sh"
-released_packages=$("$lab_home/../released" packages) || skip "this clone lacks the last release"
+find_released_packages || skip "this clone lacks the last release"
 package_test upgrade "$released_packages"

@@ -5,5 +5,8 @@
 # set: long
 # build: last
 # limit: 2400
-"$lab_home/../released" build >/dev/null || skip "this clone lacks the last release"
+"$lab_home/../released" build >/dev/null || case $? in
+77) skip "this clone lacks the last release" ;;
+*) fail "the last release could not be built" ;;
+esac
 env -C "$LAB_BUILD" MAKEFLAGS="-j$(nproc) ${MAKEFLAGS:-}" "$lab_home/../twin/run" || fail "the versions differ, or a test has failed"
