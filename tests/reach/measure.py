@@ -18,6 +18,7 @@ COUNTER_SIZE = 8
 # The header of the ELF note, and as much of the id as counters.c takes for a name.
 BUILD_ID = re.compile(rb"\x04\0\0\0.\0\0\0\x03\0\0\0GNU\0(.{8})", re.S)
 SYMBOL = re.compile(r"^ *\d+: (\w+) +(\w+) (?:FILE .* (\S+)|.* __gcov0\.(\w+)\S*|.* (reach_begin))$", re.M)
+DEFINED = re.compile(r"^(?:\w[^(\n]*\W)?(\w+)\(", re.M)
 # The fast tests run the whole corpus each time.
 NOT_RECORDED = ("tests/fuzz/corpus/", "tests/reach/ledger")
 # What makes the packages, beside the files that they hold.
@@ -83,7 +84,8 @@ class Place:
             self.homes["" if path.endswith(".h") else os.path.basename(path), name].append(path)
         for path in sources.paths:
             if path.endswith(".c") and not is_product_c(path):
-                self.homes[os.path.basename(path), WHOLE].append(path)
+                for name in set(DEFINED.findall((sources.top / path).read_text(errors="replace"))):
+                    self.homes[os.path.basename(path), name].append(path)
 
     def command(self, command: list[str]) -> list[str]:
         """Forgets the last test, and returns the command line that runs the next one here."""
@@ -121,9 +123,7 @@ class Place:
                         taken[file, name].update(i for i, count in enumerate(part) if count)
         reach: Reach = defaultdict(dict)
         for (file, name), branches in taken.items():
-            homes = self.homes.get((file, name)) or self.homes.get(("", name), [])
-            for path in homes:
-                reach[path][name] = max(reach[path].get(name, 0), len(branches))
-            for path in [] if homes else self.homes.get((file, WHOLE), []):
-                reach[path][WHOLE] = 1
+            for path in self.homes.get((file, name)) or self.homes.get(("", name), []):
+                piece, depth = (name, len(branches)) if is_product_c(path) else (WHOLE, 1)
+                reach[path][piece] = max(reach[path].get(piece, 0), depth)
         return reach

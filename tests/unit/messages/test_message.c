@@ -92,7 +92,7 @@ static void test_rows(void)
 	}
 }
 
-/* "noun.what-happened". The keys in capitals were released that way, so they cannot be corrected. */
+/* "noun.what-happened". The keys in capitals were released that way, and so they stay. */
 static bool is_well_formed(const char *key)
 {
 	static const char *const in_capitals[] = {
