@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh --emulated
 # set: more
+# always: ci
 name=cpu
 
 . "$lab_home/lib/planted_cpu.sh"

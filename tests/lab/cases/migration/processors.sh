@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage=lio --lun-size 384 --token 20000
 # set: machines
-# always: ci
 # limit: 1500
 name=on-intel
 # Linux' names for what Skylake has and Westmere had not, as far as QEMU emulates it.
