@@ -273,9 +273,9 @@ EXTRA_DIST += %D%/fault/README.md %D%/fault/mutants
 EXTRA_DIST += %D%/README.md %D%/golden %D%/lab %D%/package %D%/released
 EXTRA_DIST += %D%/patient %D%/programs %D%/reach %D%/slow.txt
 EXTRA_DIST += %D%/twin/released.c %D%/twin/released.h %D%/twin/run %D%/twin/twin.c %D%/twin/twin.mk
-# What the checker there has left in the build directory is no part of it.
+# What the checkers there have left in the build directory is no part of it.
 dist-hook:
-	rm -f $(distdir)/%D%/golden/*.log $(distdir)/%D%/golden/*.trs
+	find $(distdir)/%D%/golden $(distdir)/%D%/lab \( -name '*.log' -o -name '*.trs' \) -delete
 # Each by itself: of a folder, what was built there would be taken, too.
 EXTRA_DIST += %D%/bench/README.md %D%/bench/benchlib.py %D%/bench/commit %D%/bench/load
 EXTRA_DIST += %D%/bench/create
