@@ -273,7 +273,7 @@ EXTRA_DIST += %D%/fault/README.md %D%/fault/mutants
 EXTRA_DIST += %D%/README.md %D%/golden %D%/lab %D%/package %D%/released
 EXTRA_DIST += %D%/patient %D%/programs %D%/reach %D%/slow.txt
 EXTRA_DIST += %D%/twin/released.c %D%/twin/released.h %D%/twin/run %D%/twin/twin.c %D%/twin/twin.mk
-# What the checkers there have left in the build directory is no part of it.
+# The logs that these folders' checkers leave in the build directory do not belong into the tarball.
 dist-hook:
 	find $(distdir)/%D%/golden $(distdir)/%D%/lab \( -name '*.log' -o -name '*.trs' \) -delete
 # Each by itself: of a folder, what was built there would be taken, too.

@@ -21,7 +21,7 @@ SYMBOL = re.compile(r"^ *\d+: (\w+) +(\w+) (?:FILE .* (\S+)|.* __gcov0\.(\w+)\S*
 DEFINED = re.compile(r"^(?:\w[^(\n]*\W)?(\w+)\(", re.M)
 # The fast tests run the whole corpus each time.
 NOT_RECORDED = ("tests/fuzz/corpus/", "tests/reach/ledger")
-# What makes the packages, beside the files that they hold.
+# These files describe how the packages are built.
 PACKAGING = ("debian/", "m4/", "configure.ac", "Makefile.am", "autogen.sh", "tools/package", "tools/setup")
 # The test sees its own copy in the place of the sources, and its own folder for counters.
 ENTER = """mount --rbind "$1/build" "$2/build" && mount --rbind "$2" "$1" && mount -t tmpfs shm /dev/shm &&

@@ -53,7 +53,7 @@ def c_tokens(text: str) -> list[str]:
 
 
 def code_of(path: str, content: bytes) -> bytes:
-    """What is left of a file without its comments and its empty lines."""
+    """Returns a file without its comments and its empty lines."""
     if b"\0" in content or path.endswith((".md", ".json")):
         return content
     text = content.decode(errors="replace")

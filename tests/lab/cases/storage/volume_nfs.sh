@@ -8,7 +8,7 @@
 . "$lab_home/lib/volumes.sh"
 . "$lab_home/lib/nas.sh"
 name=on-nfs
-# That is the lease of Linux's own server.
+# Linux's own NFS server has a lease of 90 s, too.
 nas_lease_s=90
 
 start_nas
