@@ -33,7 +33,7 @@ daemon.send(json.dumps({"id": 1, "do": "command", "command": {"vm_set": change}}
 print(daemon.recv(65536).decode())' "$@"
 }
 
-this=$(level)
+this=4
 next=$((this + 1))
 add_on $name n2
 one_boot=$(boot $name)
