@@ -90,9 +90,12 @@ prepare_nodes() {
 		fail "guests cannot be kept still" "lib/still.c does not compile" "See above"
 }
 
+# The lab's systemctl must come before the machine's, whatever the caller's PATH is.
+node_path=/usr/local/sbin:$PATH
+
 # Becomes the process that is a node.
 become_node() {
-	exec setsid unshare --net --mount --pid --uts --ipc --fork --kill-child \
+	PATH=$node_path exec setsid unshare --net --mount --pid --uts --ipc --fork --kill-child \
 		tini -- bash "$lab_home/lib/node.sh" "$dir" "$1"
 }
 
@@ -101,7 +104,7 @@ pull_plug() { # NODE PID
 }
 
 enter_node() { # NODE PID COMMAND...
-	nsenter -t "$2" -m -u -i -n -p -- "${@:3}"
+	PATH=$node_path nsenter -t "$2" -m -u -i -n -p -- "${@:3}"
 }
 
 # What clusterd is told of a node's memory, which is the machine's.
