@@ -14,11 +14,14 @@ for name in $names; do first_boot[$name]=$(boot $name); done
 refused 1 "did you mean 'leave'" ctl vm set drain-live drain=laeve
 
 note "how fast memory goes from n1 is learned from the first that leave it"
+# A copy that ends before its first report of progress teaches no speed, so n1 gets a link of 1 Gbit/s.
+done_ lab exec n1 tc qdisc add dev eth0 root tbf rate 1gbit burst 1mb latency 50ms
 for node in n2 n3 n1; do
 	done_ ctl vm migrate drain-live $node
 done
 done_ ctl vm migrate drain-live n3
 done_ ctl vm migrate drain-live n1
+done_ lab exec n1 tc qdisc delete dev eth0 root
 plan=$(ctl node drain n1 --plan)
 note "${plan//$'\n'/ | }"
 has "the plan" 'drain-live +move +n1 +n[23] +[0-9.]+ s ' "$plan"
