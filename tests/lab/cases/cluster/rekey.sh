@@ -110,6 +110,8 @@ done_ ctl vm backup restore $name --disk vda --to /var/vda.raw
 done_ ctl cluster backup unpack /var/vault --secret-stdin <<<"$passphrase"
 done_ ctl vm backup encrypt --off
 refused 1 'does not know' with_old_secret_key ctl replica sync $name
+# A replica cannot be removed while its peer counts as silent.
+until_true "the second site answers again" ctl replica sync $name
 done_ ctl replica remove $name
 
 note "Corosync, even if n3 is a node again"
