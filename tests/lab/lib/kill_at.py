@@ -51,18 +51,25 @@ def hurry():
         pass
 
 
+def libvirts_phase(record):
+    try:
+        with open(record, encoding="utf-8", errors="replace") as file:
+            found = re.search(r"<job [^>]*phase='(\w+)'", file.read())
+    except OSError:
+        found = None
+    return found[1] if found else ""
+
+
 def kill_in_libvirts(init, vm, phase, how, victims):
     """It rewrites the record whole at each step, and some are over in a millisecond."""
     hurry()
     record, end, seen = f"/proc/{init}/root/run/libvirt/qemu/{vm}.xml", time.monotonic() + LIMIT_S, ""
+    # The source of the previous migration may still be ending its QEMU.
+    while libvirts_phase(record) and time.monotonic() < end:
+        time.sleep(0.01)
     print("kill_at: armed", flush=True)
     while time.monotonic() < end:
-        try:
-            with open(record, encoding="utf-8", errors="replace") as file:
-                found = re.search(r"<job [^>]*phase='(\w+)'", file.read())
-        except OSError:
-            found = None
-        now = found[1] if found else ""
+        now = libvirts_phase(record)
         if now == phase:
             kill(victims, how)
             print(f"kill_at: {vm} is at libvirt's {phase}: killed {victims}")
