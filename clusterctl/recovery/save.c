@@ -20,6 +20,7 @@
 
 /* For so long a node without the store leaves a backup that is due to the other nodes. */
 enum { PATIENCE_MS = 3600 * 1000 };
+enum { NAME_TRIES = 3 };
 
 void save_state_free(struct save_state *state)
 {
@@ -193,19 +194,30 @@ static bool lock_folder(struct saving *saving, struct ctl_error *ret_error)
 	return r == 0;
 }
 
+/*
+ * The name of an archive is its second and its place in the log. Another node may just have used
+ * both, and then the next second gives another name.
+ */
 static bool write_archive(struct saving *saving, struct ctl_error *ret_error)
 {
-	_cleanup_(buf_free) struct buf bytes = { 0 }, why = { 0 };
-	int r;
+	for (int tries = 1;; tries++) {
+		_cleanup_(buf_free) struct buf bytes = { 0 }, why = { 0 };
+		int r;
 
-	if (!make_archive(saving->ctl, saving->state.backup, &saving->head, &bytes, ret_error))
-		return false;
-	/* The daemon closes a connection that is idle for long. */
-	ctl_disconnect(saving->ctl);
-	r = cluster_folder_add(saving->folder, &saving->head, &bytes, &saving->path, &why);
-	if (r < 0)
-		*ret_error = store_error(r, &why);
-	return r == 0;
+		if (!make_archive(saving->ctl, saving->state.backup, &saving->head, &bytes,
+				  ret_error))
+			return false;
+		/* The daemon closes a connection that is idle for long. */
+		ctl_disconnect(saving->ctl);
+		r = cluster_folder_add(saving->folder, &saving->head, &bytes, &saving->path, &why);
+		if (r == 0)
+			return true;
+		if (r != -EEXIST || tries == NAME_TRIES) {
+			*ret_error = store_error(r, &why);
+			return false;
+		}
+		clock_sleep(1000);
+	}
 }
 
 /* An old file that cannot be removed must not keep the new one from the vaults. */

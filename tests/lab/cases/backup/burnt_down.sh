@@ -191,4 +191,14 @@ nodes() { printf '%s\n' n1 n2; }
 done_ ctl vm backup now web1
 passphrase='five new words for the new keys' done_ typed n1 'cluster backup enable'
 done_ ctl_on n2 cluster backup now
+
+note "another node has saved the same records in the same second"
+last=$(archives | xargs ls -tr | tail -n 1) index=${last##*-} now=$EPOCHSECONDS
+for second in "$now" $((now + 1)); do
+	for more in {0..9}; do
+		printf -v taken '%s/%(%Y-%m-%dT%H%M%S)T-%d.cluster' "${last%/*}" "$second" $((${index%.cluster} + more))
+		: >>"$taken"
+	done
+done
+done_ ctl_on n2 cluster backup now
 equal "commands of the guide that were not typed" "" "$(grep '^    clusterctl' "$guide" | grep -vxFf "$typed_lines" || true)"
