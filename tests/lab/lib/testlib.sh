@@ -539,12 +539,24 @@ remove_vms() {
 }
 is_off() { vm_of "$1" 'd["state"] + " " + str(len(d["maybe"]))' | tee /dev/stderr | grep -E '^(stopped|failed) 0$' >/dev/null; }
 
-case_end() {
-	local entry node
+check_safety() {
 	note "the end: safety"
 	never_two_writers
 	no_wrong_fence
 	no_crash
+}
+
+# A case may end with this instead of leaving a healthy cluster. The next case then gets a new lab.
+abandon_lab() {
+	check_safety
+	lab down --purge
+	note "ok"
+	exit 0
+}
+
+case_end() {
+	local entry node
+	check_safety
 	for entry in "${changed_settings[@]}"; do
 		done_ ctl settings set "${entry%%=*}" "${entry#*=}"
 	done

@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm --cpu n1=EPYC --cpu n2=Westmere --cpu n3=Skylake-Server --storage=lio --lun-size 384 --token 20000
 # set: machines
-# always: ci
 # limit: 2400
 . "$lab_home/lib/volumes.sh"
 name=on-lun
