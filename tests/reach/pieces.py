@@ -7,6 +7,7 @@ tables and messages that it names, because these cannot be reached by themselves
 
 import functools
 import hashlib
+import itertools
 import re
 import string
 from collections import defaultdict
@@ -29,7 +30,9 @@ OTHER_COMMENTS = {(".m4", ".ac"): r"\bdnl\b.*", (".sql",): r"--.*", (".xml", ".h
 TEST_HEADER = re.compile(r'^#include "(tests/[^"]+)"', re.M)
 EMBEDDED = re.compile(r'^#include "([^"]+\.\w+)\.h"', re.M)
 C_TOKEN = re.compile(rf"^[ \t]*#.*|{STRING}|\w+|\S", re.M)
-WORD = re.compile(r"[A-Za-z_]\w*|(?<=\")[\w/]+\.def(?=\")")
+WORD = re.compile(r"(?<=\")[\w/]+\.def(?=\")|[A-Za-z_]\w*")
+# The rows of these macros have names, with which functions refer to them.
+ROW_PREFIXES = {"MESSAGE": "MSG_", "SETTING": "SET_"}
 OPENING, CLOSING = frozenset("([{"), frozenset(")]}")
 
 
@@ -56,6 +59,9 @@ def code_of(path: str, content: bytes) -> bytes:
     """Returns a file without its comments and its empty lines."""
     if b"\0" in content or path.endswith((".md", ".json")):
         return content
+    if path == "debian/changelog":
+        # Only its first line, with the version, changes how a package behaves.
+        return content.partition(b"\n")[0]
     text = content.decode(errors="replace")
     if path.endswith((".c", ".h", ".def", ".S", ".pml", ".proto", ".ld")):
         return " ".join(c_tokens(text)).encode()
@@ -113,6 +119,8 @@ class Sources:
         self._functions: dict[str, dict[str, list[str]]] = defaultdict(dict)
         # By file and name. The file is "" for a value that other files can name, too.
         self._values: dict[tuple[str, str], list[str]] = defaultdict(list)
+        # The files that define a value. An exported table may name the static tables there.
+        self._homes: dict[tuple[str, str], set[str]] = defaultdict(set)
         self._named: dict[tuple[str, str], str] = {}
         # A test that lists a folder of data depends on the names in it. Each key ends with a slash.
         self.folders: dict[str, list[str]] = {}
@@ -135,17 +143,21 @@ class Sources:
             if name := function_name(outer):
                 self._functions[path].setdefault(name, []).extend(whole + embedded)
                 continue
+            if whole[0].endswith('.def"'):
+                embedded += whole
             is_shared = path.endswith(".h") or ("=" in outer and "static" not in outer)
             for name, value in declared(whole, outer):
                 self._values["" if is_shared else path, name] += value
+                self._homes["" if is_shared else path, name].add(path)
             if not is_shared and outer[0] == "struct" and outer[2:] == ["{", "}", ";"]:
                 self._values[path, outer[1]] += whole
 
     def _read_rows(self, path: str) -> None:
-        """A message belongs to the functions that name it, and any other row to those that include its file."""
+        """A row belongs to the functions that include its file. A message or a setting also belongs to those that name it."""
         text = " ".join(c_tokens((self.top / path).read_text(errors="replace")))
-        for row in text.split("MESSAGE ( ")[1:]:
-            self._values["", f"MSG_{row.split()[0]}"] = [digest(row.encode())]
+        for macro, prefix in ROW_PREFIXES.items():
+            for row in text.split(f"{macro} ( ")[1:]:
+                self._values["", prefix + row.split()[0]] = [digest(row.encode())]
         self._values["", path.removeprefix("lib/")] = [digest(text.encode())]
 
     def _digest(self, path: str, tokens: list[str]) -> str:
@@ -161,8 +173,8 @@ class Sources:
         if key not in self._named:
             found, waiting = {key}, [key]
             while waiting:
-                home, _ = value = waiting.pop()
-                for word in set(WORD.findall(" ".join(self._values[value]))):
+                value = waiting.pop()
+                for home, word in itertools.product(self._homes[value] or [value[0]], set(WORD.findall(" ".join(self._values[value])))):
                     other = (home, word) if (home, word) in self._values else ("", word)
                     if other in self._values and other not in found:
                         found.add(other)
