@@ -39,10 +39,13 @@ class Candidate:
         return self.urgency != Urgency.OLD
 
 
+def expected_s(test: Test, ledger: Ledger) -> int:
+    return ledger.runs[test.name].seconds if test.name in ledger.runs else test.guess_s
+
+
 def cost_s(test: Test, ledger: Ledger) -> float:
     """The time that a test adds to a run."""
-    seconds = ledger.runs[test.name].seconds if test.name in ledger.runs else test.guess_s
-    return max(seconds, 1) / (1 if test.alone else SIDE_BY_SIDE)
+    return max(expected_s(test, ledger), 1) / (1 if test.alone else SIDE_BY_SIDE)
 
 
 def ranked(tests: list[Test], ledger: Ledger, sources: Sources) -> list[Candidate]:
@@ -67,7 +70,7 @@ def ranked(tests: list[Test], ledger: Ledger, sources: Sources) -> list[Candidat
         elif not run:
             new.append(Candidate(test, cost, Urgency.UNRECORDED, "it was never recorded"))
         else:
-            others.append(Candidate(test, cost, Urgency.OLD, f"it last ran at {run.time} ({run.result})"))
+            others.append(Candidate(test, cost, Urgency.OLD, f"it last passed at {run.time}"))
     return (failed + sorted(changed, key=lambda one: -weights[one.test.name] / one.cost_s)
             + sorted(new, key=lambda one: one.cost_s) + sorted(others, key=lambda one: ledger.runs[one.test.name].time))
 

@@ -4,17 +4,19 @@
 A piece is known by its digest. If the tree no longer has that digest, the piece has changed, and its tests are due.
 """
 
+import contextlib
+import fcntl
 import itertools
 import os
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from pieces import DIGEST_SIZE, DIGITS, Sources
 
 FEW = 10  # A piece keeps at most so many tests.
-RESULTS = ("passed", "skipped", "failed")
+RESULTS = ("passed", "failed")
 HEAD = "# Written by tools/check due and tools/check record. README.md describes this file; do not edit it.\n"
 
 # For each file, the depth to which a test went into each piece: the number of its counted branches that were taken.
@@ -27,7 +29,7 @@ class Damaged(Exception):
 
 @dataclass
 class Run:
-    """The last run of a test that did not fail. Only the result tells of a later failure."""
+    """The last run that a test has passed, if there is one. Only the result tells of a later failure."""
     id: str
     time: str
     seconds: int
@@ -71,6 +73,19 @@ class Ledger:
                               "from either side, and run tools/check due") from None
         return ledger
 
+    @classmethod
+    @contextlib.contextmanager
+    def editing(cls, path: Path) -> Iterator["Ledger"]:
+        """A recording takes hours, in which a merge or another recording may replace the file. So each change reads it again."""
+        folder = os.open(path.parent, os.O_RDONLY)
+        try:
+            fcntl.flock(folder, fcntl.LOCK_EX)
+            ledger = cls.read(path)
+            yield ledger
+            ledger.write(path)
+        finally:
+            os.close(folder)
+
     def write(self, path: Path) -> None:
         lines = [f"test {run.id} {name} {run.time} {run.seconds} {run.result}\n"
                  for name, run in sorted(self.runs.items())]
@@ -78,7 +93,10 @@ class Ledger:
             if pieces:
                 lines.append(f"{file}\t{' '.join(digest + self._word(piece) for digest, piece in sorted(pieces.items()))}\n")
         new = path.with_name(path.name + ".new")
-        new.write_text(HEAD + "".join(lines))
+        with open(new, "w") as stream:
+            stream.write(HEAD + "".join(lines))
+            stream.flush()
+            os.fsync(stream.fileno())
         os.replace(new, path)
 
     def _word(self, piece: Piece) -> str:
@@ -104,7 +122,8 @@ class Ledger:
         for file, pieces in self.files.items():
             present = set(sources.pieces(file).values())
             for digest, piece in list(pieces.items()):
-                piece.depths = {name: depth for name, depth in piece.depths.items() if name not in gone}
+                for name in gone:
+                    piece.depths.pop(name, None)
                 if not piece.depths and digest not in present:
                     del pieces[digest]
 

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs tests in their order, several side by side where they allow it, until a deadline."""
+"""Runs tests in their order, several side by side where they allow it."""
 
 import contextlib
-import math
 import os
 import re
 import signal
@@ -15,7 +14,6 @@ from pathlib import Path
 from choice import SIDE_BY_SIDE, Test
 
 SKIPPED = 77
-GRACE_S = 300
 SLOTS = SIDE_BY_SIDE if len(os.sched_getaffinity(0)) > 1 else 1
 
 
@@ -26,7 +24,6 @@ class Job:
     slot: int
     log: Path
     commands: list[list[str]]
-    expected_s: float = math.inf
     begun: float = field(default_factory=time.monotonic)
     process: subprocess.Popen[bytes] | None = None
 
@@ -43,9 +40,6 @@ class Job:
     def status(self) -> int:
         assert self.process and self.process.returncode is not None
         return self.process.returncode
-
-    def is_overdue(self) -> bool:
-        return time.monotonic() - self.begun > 2 * self.expected_s + GRACE_S
 
     def skip_reason(self) -> str | None:
         """tests/programs and run-tests print the same line, but only the former has an exit status for it."""
@@ -67,20 +61,12 @@ def end(jobs: list[Job]) -> None:
         process.wait()
 
 
-def run(tests: list[Test], deadline: float, job_for: Callable[[Test, int], Job | None],
+def run(tests: list[Test], job_for: Callable[[Test, int], Job | None],
         needs_quiet: Callable[[Test], bool] = lambda test: False) -> Iterator[Job]:
-    """Yields each job when it has ended.
-
-    A job that still runs at the deadline is ended, and not yielded. But one that is long overdue may hang, so it is left to its
-    own limit, and judged.
-    """
+    """Yields each job when it has ended. No job is ended for lack of time, because that would hide a hang."""
     waiting, running = list(tests), list[Job]()
     try:
         while waiting or running:
-            if time.monotonic() >= deadline:
-                waiting, cut = [], [job for job in running if not job.is_overdue()]
-                running = [job for job in running if job not in cut]
-                end(cut)
             free = set(range(SLOTS)) - {job.slot for job in running}
             if waiting and free and not (running and (waiting[0].alone or running[0].test.alone or needs_quiet(waiting[0]))):
                 if job := job_for(waiting.pop(0), min(free)):
