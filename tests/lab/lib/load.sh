@@ -131,12 +131,17 @@ make_slow_disk() { # NAME
 	head -c 16M /dev/urandom >"$scratch/slow/$1.raw"
 	mkfs.ext4 -q -b 4096 -O ^has_journal -E lazy_itable_init=0 -d "$scratch/slow" "$lab_dir/shared/slow.ext4" 32M
 	lab exec n1 touch /run/lab/array
-	lab exec n1 setsid -f qemu-storage-daemon --object throttle-group,id=slow,limits.iops-total=20 \
+	# The server gets a mount namespace without the file system. As the last process to hold that, it would unmount
+	# it while it dies, and wait for its own answer for ever; and so would each sync on the machine.
+	lab exec n1 setsid -f unshare --mount qemu-storage-daemon --pidfile /run/lab/array.pid \
+		--object throttle-group,id=slow,limits.iops-total=20 \
 		--blockdev "throttle,node-name=array,throttle-group=slow,file.driver=file,file.filename=$image" \
 		--export fuse,id=array,node-name=array,mountpoint=/run/lab/array,writable=on,allow-other=off 3>&-
-	until_true "the array answers" lab exec n1 test -s /run/lab/array
-	done_ lab exec n1 mount -o loop /run/lab/array /clusterstorage/slow
-	device=$(lab exec n1 findmnt -no SOURCE /clusterstorage/slow)
-	done_ lab exec n1 losetup --direct-io=on "$device"
-	for node in $(others n1); do done_ lab exec "$node" mount "$device" /clusterstorage/slow; done
+	until_true "the array answers" beside_slow_server test -s /run/lab/array
+	device=$(beside_slow_server losetup --find --show --direct-io=on /run/lab/array)
+	for node in $(nodes); do done_ lab exec "$node" mount "$device" /clusterstorage/slow; done
+	# The device is in use, so this takes effect when the last node has ended.
+	done_ losetup --detach "$device"
 }
+
+beside_slow_server() { lab exec n1 sh -c 'exec nsenter --mount --target "$(cat /run/lab/array.pid)" -- "$@"' sh "$@"; } # COMMAND...

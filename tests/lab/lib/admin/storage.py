@@ -32,15 +32,27 @@ class Directory:
         self.path.mkdir()
         run("mkfs.ext4", "-q", "-m", 0, "-b", 4096, "-O", "^has_journal", "-E", "nodiscard", image, f"{mib}M")
         if can_stall:
-            device = self.device = self.path.with_suffix(".device")
-            device.touch()
-            self.server = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", "qemu-storage-daemon", "--blockdev", f"file,filename={image},node-name=image",
-                 "--export", f"fuse,id=device,node-name=image,mountpoint={device},writable=on,allow-other=off"])
-            wait_for("the device of a volume is served", lambda: device.stat().st_size)
-            image = device
-        run("mount", "-o", "loop,nobarrier", image, self.path)
+            self.mount_served(image)
+        else:
+            run("mount", "-o", "loop,nobarrier", image, self.path)
         (self.path / "lost+found").rmdir()
+
+    def mount_served(self, image):
+        """The server has a mount namespace of its own, for the reason that make_slow_disk in lib/load.sh gives."""
+        served = self.path.with_suffix(".device")
+        served.touch()
+        self.server = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "unshare", "--mount",
+             "qemu-storage-daemon", "--blockdev", f"file,filename={image},node-name=image",
+             "--export", f"fuse,id=device,node-name=image,mountpoint={served},writable=on,allow-other=off"])
+        wait_for("the device of a volume is served", lambda: os.stat(f"/proc/{self.server.pid}/root{served}").st_size)
+        device = subprocess.check_output(["nsenter", "--mount", f"--target={self.server.pid}", "losetup", "--find", "--show", served],
+                                         text=True).strip()
+        try:
+            run("mount", "-o", "nobarrier", device, self.path)
+        finally:
+            # While the device is mounted, this only takes effect at the unmount.
+            run("losetup", "--detach", device)
 
     def is_full(self):
         return (self.path / FILLER).exists()
@@ -65,6 +77,5 @@ class Directory:
             self.stall(False)
         run("umount", "--lazy", self.path)
         if self.server:
-            run("umount", "--lazy", self.device)
             self.server.kill()
             self.server.wait()
