@@ -195,8 +195,12 @@ stop_world() {
 	rm -f "$dir/world.pid" "$dir/world.ready"
 }
 
-process_ended() {
-	! process_runs "$1" world.sh "$dir"
+# A pid 1 loses its command line at once, but becomes a zombie only when all of its namespace has ended.
+process_ended() { # PID
+	local program state
+	! process_runs "$1" world.sh "$dir" || return 1
+	read -r _ program state _ 2>/dev/null <"/proc/$1/stat" || return 0
+	[[ $program != '(tini)' || $state == [ZX] ]]
 }
 
 command_down() {
