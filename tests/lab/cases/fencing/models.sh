@@ -5,4 +5,5 @@
 # set: long
 # limit: 900
 need_programs spin:spin
-done_ "$lab_home/../models/run"
+# Each line of its output is progress, so it is not collected.
+"$lab_home/../models/run" || fail "a model is not as it must be"
