@@ -127,7 +127,7 @@ class Lab:
         if self.given:
             return
         purge = [] if self.keep else ["--purge"]
-        subprocess.run([LAB, "-d", self.dir, "down", *purge], stdout=subprocess.DEVNULL, check=False)
+        subprocess.run([LAB, "-d", self.dir, "down", *purge], stdout=subprocess.DEVNULL, check=True)
         if not self.keep:
             self.dir.parent.rmdir()
 

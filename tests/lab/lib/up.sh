@@ -186,8 +186,8 @@ wait_for_jobs() {
 # Works without the record of its pid too, should `up` have died before it.
 stop_world() {
 	local pid
-	for pid in $(world_pid || pgrep -f "^tini -- bash .*/lib/world[.]sh $dir\$"); do
-		kill -KILL "$pid" 2>/dev/null || true
+	for pid in $(world_pid || pgrep -f "^tini -- bash .*/lib/world[.]sh $dir\$" || recorded "$dir/world.pid"); do
+		! process_runs "$pid" world.sh "$dir" || kill -KILL "$pid" 2>/dev/null || true
 		wait_until "$limit_s" process_ended "$pid" ||
 			fail "the lab in $dir did not end" "its pid $pid survived SIGKILL for $limit_s s" \
 				"Look for processes in state D: ps axo pid,stat,cmd"
@@ -200,7 +200,7 @@ process_ended() { # PID
 	local program state
 	! process_runs "$1" world.sh "$dir" || return 1
 	read -r _ program state _ 2>/dev/null <"/proc/$1/stat" || return 0
-	[[ $program != '(tini)' || $state == [ZX] ]]
+	[[ $program != '(tini)' || $state == [ZX] ]] || grep -qs . "/proc/$1/cmdline"
 }
 
 command_down() {
