@@ -3,16 +3,19 @@
 
 import array
 import functools
+import hashlib
+import io
 import os
 import re
 import shutil
 import subprocess
+import tarfile
 from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
 from ledger import Reach
-from pieces import WHOLE, Sources, is_product_c
+from pieces import WHOLE, Sources, c_tokens, function_name, is_product_c, statements
 
 COUNTER_SIZE = 8
 # The header of the ELF note, and as much of the id as counters.c takes for a name.
@@ -23,6 +26,7 @@ DEFINED = re.compile(r"^(?:\w[^(\n]*\W)?(\w+)\(", re.M)
 NOT_RECORDED = ("tests/fuzz/corpus/", "tests/reach/ledger")
 # These files describe how the packages are built.
 PACKAGING = ("debian/", "m4/", "configure.ac", "Makefile.am", "autogen.sh", "tools/package", "tools/setup")
+MANUAL_PAGE = re.compile(r"\.\d\.in$")
 # The test sees its own copy in the place of the sources, and its own folder for counters.
 ENTER = """mount --rbind "$1/build" "$2/build" && mount --rbind "$2" "$1" && mount -t tmpfs shm /dev/shm &&
 mount --mkdir --bind "$3" /dev/shm/clusterd-reach && cd "$1" && shift 3 && exec "$@" """
@@ -60,15 +64,18 @@ def programs_in(build: Path) -> dict[str, Path]:
 
 
 def packaged_sources(packages: Path, sources: Sources) -> Iterator[str]:
-    """The sources of the packages' scripts, units and rules, known by their base names."""
-    names = set()
+    """The sources of the packages' scripts, units and rules. Some are installed under other names, so their content tells."""
+    sums = set()
     for package in packages.glob("*.deb"):
-        listing = subprocess.run(["dpkg-deb", "--contents", package], capture_output=True, text=True, check=True).stdout
-        names |= {os.path.basename(line.split()[5]) for line in listing.splitlines() if " ./usr/share/" not in line}
+        with tarfile.open(fileobj=io.BytesIO(subprocess.check_output(["dpkg-deb", "--fsys-tarfile", package]))) as archive:
+            sums |= {hashlib.sha256(file.read()).digest() for member in archive
+                     if member.isfile() and not member.name.startswith("./usr/share/") and (file := archive.extractfile(member))}
     for path in sources.paths:
-        is_packaged = path.endswith(".mk") or os.path.basename(path).removesuffix(".in") in names
-        if path.startswith(PACKAGING) or (is_packaged and not path.startswith("tests/")):
+        if path.startswith(PACKAGING):
             yield path
+        elif not path.startswith("tests/") and not MANUAL_PAGE.search(path):
+            if path.endswith((".mk", ".in")) or hashlib.sha256((sources.top / path).read_bytes()).digest() in sums:
+                yield path
 
 
 class Place:
@@ -82,10 +89,15 @@ class Place:
         self.homes: dict[tuple[str, str], list[str]] = defaultdict(list)
         for path, name in sources.functions():
             self.homes["" if path.endswith(".h") else os.path.basename(path), name].append(path)
+        # By folder: the files of the tests that are built into programs, but have no function that could be counted.
+        self.uncounted: dict[str, list[str]] = defaultdict(list)
         for path in sources.paths:
-            if path.endswith(".c") and not is_product_c(path):
-                for name in set(DEFINED.findall((sources.top / path).read_text(errors="replace"))):
+            if path.endswith((".c", ".sed")) and not is_product_c(path):
+                text = (sources.top / path).read_text(errors="replace")
+                for name in set(DEFINED.findall(text)):
                     self.homes[os.path.basename(path), name].append(path)
+                if not any(function_name(outer) for _, outer in statements(c_tokens(text))):
+                    self.uncounted[os.path.dirname(path)].append(path)
 
     def command(self, command: list[str]) -> list[str]:
         """Forgets the last test, and returns the command line that runs the next one here."""
@@ -126,4 +138,6 @@ class Place:
             for path in self.homes.get((file, name)) or self.homes.get(("", name), []):
                 piece, depth = (name, len(branches)) if is_product_c(path) else (WHOLE, 1)
                 reach[path][piece] = max(reach[path].get(piece, 0), depth)
+        for folder in {os.path.dirname(path) for path in reach}:
+            reach.update({path: {WHOLE: 1} for path in self.uncounted[folder]})
         return reach
