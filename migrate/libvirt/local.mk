@@ -104,6 +104,7 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_connection \
 	tests/unit/migrate/libvirt/test_mount_list \
 	tests/unit/migrate/libvirt/test_migrate \
+	tests/unit/migrate/libvirt/test_stall \
 	tests/unit/migrate/libvirt/test_process_origin \
 	tests/unit/migrate/libvirt/test_local_disk \
 	tests/unit/migrate/libvirt/test_lifecycle \

@@ -448,25 +448,28 @@ static void look_at_job(struct watcher *w, virDomainPtr domain)
 {
 	virTypedParameterPtr params = NULL;
 	int n = 0, type = VIR_DOMAIN_JOB_NONE, r;
-	uint64_t asked_ms = clock_ms();
+	uint64_t asked_ms = clock_ms(), now_ms;
 
 	/* While the guest is paused at the end QEMU does not answer: this thread may wait. */
 	r = virDomainGetJobStats(domain, &type, &params, &n, 0);
+	now_ms = clock_ms();
 	/* Meanwhile the last of its memory went, for all that is known: that was no stall. */
-	w->moved_ms += clock_ms() - asked_ms;
+	w->moved_ms += now_ms - asked_ms;
 	w->sees_backup = r == 0 && param_u64(params, n, VIR_DOMAIN_JOB_OPERATION) ==
 					   VIR_DOMAIN_JOB_OPERATION_BACKUP;
 	if (r == 0 && type != VIR_DOMAIN_JOB_NONE && !w->sees_backup) {
 		w->sent = param_u64(params, n, VIR_DOMAIN_JOB_DATA_PROCESSED);
 		if (w->held)
-			migration_hold(w, domain, params, n, clock_ms());
+			migration_hold(w, domain, params, n, now_ms);
 		else if (w->move->carry && !w->processed &&
 			 !param_u64(params, n, VIR_DOMAIN_JOB_MEMORY_TOTAL))
-			note_disk_progress(w, params, n, clock_ms());
+			note_disk_progress(w, params, n, now_ms);
 		else
-			note_progress(w, domain, params, n, clock_ms());
+			note_progress(w, domain, params, n, now_ms);
 	}
 	virTypedParamsFree(params, n);
+	/* Setting the pause or the speed waits, too, if QEMU has just begun its last copy. */
+	w->moved_ms += clock_ms() - now_ms;
 }
 
 /*

@@ -449,7 +449,11 @@ class Proof:
             # 200 MB at 36 MB/s: without an answer for the last two seconds nobody gives up.
             time.sleep(3.7)
             shell.stdin.write("nft add rule inet late in tcp sport 16509 meta length \\> 200 drop\n")
-            complete = b.news(guest.uuid, "complete", target)
+            try:
+                complete = b.news(guest.uuid, "complete", target)
+            except TimeoutError:
+                print("   the source says:", a.reply(request, patience_s=1))
+                raise
             print(f"   stood still for {complete['at'] - paused['at']:.1f} s")
             over = guest.ask(a, hand_over={"guard_ms": 2000})
             shell.stdin.write("nft flush chain inet late in\n")
