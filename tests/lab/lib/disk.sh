@@ -145,7 +145,12 @@ write_qemu_conf() {
 # a node that is emulated. The cache knows it of each kind of node; if that is out
 # of date, which libvirt itself sees, the first node of that kind asks anew.
 give_capabilities() { # NODE FROM
-	[[ ! -d $2 ]] || flock "$cache/capabilities.lock" cp -a "$2/." "$dir/nodes/$1/$capabilities/"
+	local to=$dir/nodes/$1/$capabilities
+	[[ -d $2 ]] || return 0
+	flock "$cache/capabilities.lock" cp -a "$2/." "$to/"
+	# libvirt takes lib/qemu.sh for QEMU, and each copy of the sources would look like an upgrade. It still
+	# notices a real one by the time of QEMU's folder of modules.
+	find "$to" -name '*.xml' -exec sed -i "s|<qemuctime>[0-9]*|<qemuctime>$(stat -c %Z "$lab_home/lib/qemu.sh")|" {} +
 }
 
 need_capabilities() {
