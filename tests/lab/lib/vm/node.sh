@@ -62,6 +62,7 @@ kernel_options="console=ttyS0 quiet loglevel=1 mitigations=off cryptomgr.notests
 # QEMU translates a program again for each address at which it is loaded, so addresses are not random.
 kernel_options+=" norandmaps randomize_kstack_offset=off init_on_alloc=0 nowatchdog"
 kernel_options+=" tsc=unstable clocksource=hpet lab.home=$lab_home lab.dir=$dir lab.node=$node"
+[[ ! -d $counters ]] || kernel_options+=" lab.measured=${lab_home%/tests/lab}"
 rm -f "$place/broken"
 status=0
 # A second CPU would cost two thirds more: each spins while it waits for the other, which may not be running.
