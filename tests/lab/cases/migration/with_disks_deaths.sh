@@ -12,6 +12,8 @@ may_fence $(nodes)
 done_ ctl settings set fence.budget 64
 done_ ctl settings set fence.budget_window_s 60
 add_with_local_disks n1
+# At 1 MiB/s the forecast for a guest that has just booted can exceed the usual pause, and the copy would not begin.
+done_ ctl vm set $name max_blackout=60s
 
 choose_nodes() {
 	from=$(owner $name)
