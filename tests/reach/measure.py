@@ -22,8 +22,8 @@ COUNTER_SIZE = 8
 BUILD_ID = re.compile(rb"\x04\0\0\0.\0\0\0\x03\0\0\0GNU\0(.{8})", re.S)
 SYMBOL = re.compile(r"^ *\d+: (\w+) +(\w+) (?:FILE .* (\S+)|.* __gcov0\.(\w+)\S*|.* (reach_begin))$", re.M)
 DEFINED = re.compile(r"^(?:\w[^(\n]*\W)?(\w+)\(", re.M)
-# The fast tests run the whole corpus each time.
-NOT_RECORDED = ("tests/fuzz/corpus/", "tests/reach/ledger")
+# The fast tests run the whole corpus each time, and each recording changes the ledger.
+NOT_RECORDED = re.compile(r"tests/fuzz/corpus/.*|tests/reach/ledger")
 # These files describe how the packages are built.
 PACKAGING = ("debian/", "m4/", "configure.ac", "Makefile.am", "autogen.sh", "tools/package", "tools/setup")
 MANUAL_PAGE = re.compile(r"\.\d\.in$")
@@ -116,7 +116,7 @@ class Place:
         read = [path for path in (*self.sources.paths, *self.sources.folders) if (self.copy / path).stat().st_atime_ns]
         if not read:
             raise Unmeasurable(f"the file system of {self.copy} keeps no times of access: mount it without noatime")
-        return [path for path in read if not is_product_c(path) and not path.startswith(NOT_RECORDED)]
+        return [path for path in read if not is_product_c(path) and not NOT_RECORDED.fullmatch(path)]
 
     def functions(self) -> Reach:
         """A C file of the tests counts as a whole. Programs that another build has made are passed over."""

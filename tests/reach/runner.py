@@ -25,9 +25,11 @@ class Job:
     log: Path
     commands: list[list[str]]
     begun: float = field(default_factory=time.monotonic)
+    last_begun: float = 0  # when the latest of its commands began
     process: subprocess.Popen[bytes] | None = None
 
     def start_next(self) -> None:
+        self.last_begun = time.monotonic()
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(self.commands.pop(0), stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
 
