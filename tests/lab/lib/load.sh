@@ -126,7 +126,7 @@ limit_memory() { # NODE SIZE
 
 # All nodes get /clusterstorage/slow/NAME.raw, on a block device that serves 20 requests a second.
 make_slow_disk() { # NAME
-	local node device image=/clusterstorage/slow.ext4
+	local node device held image=/clusterstorage/slow.ext4
 	mkdir "$lab_dir/shared/slow" "$scratch/slow"
 	head -c 16M /dev/urandom >"$scratch/slow/$1.raw"
 	mkfs.ext4 -q -b 4096 -O ^has_journal -E lazy_itable_init=0 -d "$scratch/slow" "$lab_dir/shared/slow.ext4" 32M
@@ -139,9 +139,11 @@ make_slow_disk() { # NAME
 		--export fuse,id=array,node-name=array,mountpoint=/run/lab/array,writable=on,allow-other=off 3>&-
 	until_true "the array answers" beside_slow_server test -s /run/lab/array
 	device=$(beside_slow_server losetup --find --show --direct-io=on /run/lab/array)
-	for node in $(nodes); do done_ lab exec "$node" mount "$device" /clusterstorage/slow; done
-	# The device is in use, so this takes effect when the last node has ended.
+	# The device is open, so it is detached only when its last user has ended, also if a mount fails.
+	exec {held}<"$device"
 	done_ losetup --detach "$device"
+	for node in $(nodes); do done_ lab exec "$node" mount "$device" /clusterstorage/slow; done
+	exec {held}<&-
 }
 
 beside_slow_server() { lab exec n1 sh -c 'exec nsenter --mount --target "$(cat /run/lab/array.pid)" -- "$@"' sh "$@"; } # COMMAND...
