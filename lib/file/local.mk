@@ -6,9 +6,12 @@ noinst_LIBRARIES += %D%/libfile.a
 	%D%/file.c \
 	%D%/file.h \
 	%D%/secret_key.c \
-	%D%/secret_key.h
+	%D%/secret_key.h \
+	%D%/volume_mark.c \
+	%D%/volume_mark.h
 
 EXTRA_DIST += %D%/README.md
 
+unit_tests += tests/unit/file/test_volume_mark
 unit_tests += tests/unit/file/test_file
 tests_unit_file_test_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync
