@@ -344,6 +344,9 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/witness/disk_witness.c \
 	%D%/witness/disk_witness.h \
 	%D%/witness/leader_witness.c \
+	%D%/volume/apply_mark.c \
+	%D%/volume/mark.c \
+	%D%/volume/mark.h \
 	%D%/volume/apply_stranded.c \
 	%D%/volume/leader_stranded.c \
 	%D%/volume/stranded.c \
@@ -534,6 +537,7 @@ unit_tests += tests/unit/clusterd/core/job/test_job
 tests_unit_clusterd_core_job_test_job_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/witness/test_contest
 tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/volume/test_mark
 unit_tests += tests/unit/clusterd/core/volume/test_stranded
 tests_unit_clusterd_core_volume_test_stranded_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/keys/test_rekey

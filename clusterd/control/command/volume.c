@@ -81,5 +81,7 @@ int command_check_volume_keys(struct command_builder *builder, const Wire__Volum
 			error = command_need_feature(builder, FEATURE_DISK_WITNESS);
 		else if (strcmp(set->changes[i]->key, "on_loss") == 0)
 			error = command_need_feature(builder, FEATURE_STRANDED);
+		else if (strcmp(set->changes[i]->key, "mark") == 0)
+			error = command_need_feature(builder, FEATURE_VOLUME_MARKS);
 	return error;
 }

@@ -238,6 +238,8 @@ void apply_node_report(struct apply *apply)
 		apply_drain_over(apply, node, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_NODE_BOOTED);
 	}
 	apply_commit(apply, node);
+	if (report->facts)
+		apply_marks_hear(apply, report->facts);
 	if (changed)
 		apply_node_changed(apply, apply->command->node);
 	if (!same_kernel)

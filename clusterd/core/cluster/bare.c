@@ -90,13 +90,14 @@ static void fit_vm(struct apply *apply, uint64_t id)
 	apply_put(apply, vm);
 }
 
-/* Nodes would delete these files. */
+/* Nodes would delete the leftovers. The mark was lost with the storage. */
 static void fit_volume(struct apply *apply, uint64_t id)
 {
 	Wire__Volume *volume = apply_edit_volume(apply, id);
 
 	while (volume->n_leftovers)
 		record_free(volume->leftovers[--volume->n_leftovers]);
+	record_text(&volume->mark, "");
 	apply_put(apply, volume);
 }
 

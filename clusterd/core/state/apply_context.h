@@ -536,6 +536,13 @@ bool apply_disks_extend(struct apply *apply, Wire__Volume *volume, const char *v
 /* Parts that were made become the ends of their disks. */
 void apply_disks_join(struct apply *apply, Wire__Volume *volume);
 
+/* apply_mark.c: refuses a mark that is malformed, or for a volume that takes none. */
+bool apply_mark_is_ok(struct apply *apply, const Wire__Volume *volume, const char *mark);
+/* Gives a directory the mark that an administrator's command has written there. */
+bool apply_mark_set(struct apply *apply, Wire__Volume *volume, const char *value);
+/* Gives volumes the marks that a node reports as proven. */
+void apply_marks_hear(struct apply *apply, const Wire__NodeFacts *facts);
+
 /* apply_portals.c: "portals=ADDRESS:PORT,…" is asked for. */
 bool apply_portals_want(struct apply *apply, Wire__Volume *volume, const char *value);
 void apply_portals_hear(struct apply *apply, Wire__Volume *volume,

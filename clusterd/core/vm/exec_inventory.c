@@ -10,6 +10,7 @@
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/volume/mark.h"
 #include "clusterd/core/volume/volume.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -205,6 +206,8 @@ static uint64_t watch_digest(const struct core *core)
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
 		set = digest_add_u64(digest_add_u64(set, volume->id), volume->fence_on_loss);
+		set = digest_add_u64(set, digest_bytes(volume->mark, strlen(volume->mark)));
+		set = digest_add_u64(set, mark_provers(state, volume, core->node));
 	}
 	set = digest_add_u64(set, loads_report_ms(state));
 	set = digest_add_u64(set, core->executor->watched);
@@ -268,11 +271,27 @@ static void watch_domains(struct core *core, bool only_looks, Wire__Watch *watch
 	free(ranks);
 }
 
+static void watch_proof(const struct core *core, const Wire__Volume *volume, Wire__Watch *watch)
+{
+	uint32_t nodes = mark_provers(core->state, volume, core->node);
+	char mark[MARK_SIZE];
+	Wire__MarkProof *proof;
+
+	if (!nodes)
+		return;
+	proof = wire_new(&wire__mark_proof__descriptor);
+	proof->volume = volume->id;
+	proof->nodes = nodes;
+	wire_set(&proof->mark, mark_to_prove(core->state, volume, mark));
+	watch->proofs[watch->n_proofs++] = proof;
+}
+
 static void watch_volumes(const struct core *core, Wire__Watch *watch)
 {
 	size_t n = state_count(core->state, WIRE__TABLE__TABLE_VOLUME), bytes = 0;
 
 	watch->volumes = mem_new_array(Wire__Volume *, n);
+	watch->proofs = mem_new_array(Wire__MarkProof *, n);
 	for (size_t i = 0; i < n && bytes < WATCH_BYTES; i++) {
 		Wire__Volume volume = *(const Wire__Volume *)state_at(
 			core->state, WIRE__TABLE__TABLE_VOLUME, i);
@@ -284,6 +303,7 @@ static void watch_volumes(const struct core *core, Wire__Watch *watch)
 		volume.declared_shared &= !volume.for_backups; /* as in exec_shared_paths() */
 		bytes += protobuf_c_message_get_packed_size(&volume.base) + FIELD_BYTES;
 		watch->volumes[watch->n_volumes++] = wire_dup(&volume.base);
+		watch_proof(core, &volume, watch);
 	}
 }
 

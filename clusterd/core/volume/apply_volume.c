@@ -156,7 +156,9 @@ static bool may_add(struct apply *apply, const Wire__Volume *given)
 		return false;
 	}
 	return format_ok(apply, given) && chap_ok(apply, given->iscsi) &&
-	       nodes_ok(apply, given->nodes, given->n_nodes) && apply_store_may_add(apply, given);
+	       nodes_ok(apply, given->nodes, given->n_nodes) &&
+	       (!given->mark[0] || apply_mark_is_ok(apply, given, given->mark)) &&
+	       apply_store_may_add(apply, given);
 }
 
 void apply_volume_add(struct apply *apply)
@@ -181,6 +183,7 @@ void apply_volume_add(struct apply *apply)
 	volume.n_nodes = given->n_nodes;
 	volume.nodes = given->nodes;
 	volume.array_failover_s = given->array_failover_s;
+	volume.mark = given->mark;
 	apply_put(apply, &volume);
 	if (volume_is_mounted(&volume))
 		apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "storage", MSG_VOLUME_ADDED,
@@ -418,7 +421,9 @@ static bool suits_directory(struct apply *apply, const Wire__VolumeSet *set)
 {
 	for (size_t i = 0; i < set->n_changes; i++)
 		if (strcmp(set->changes[i]->key, "witness") != 0 &&
-		    strcmp(set->changes[i]->key, "on_loss") != 0)
+		    strcmp(set->changes[i]->key, "on_loss") != 0 &&
+		    (strcmp(set->changes[i]->key, "mark") != 0 ||
+		     !apply_has(apply, FEATURE_VOLUME_MARKS)))
 			return false;
 	return set->n_changes && apply_has(apply, FEATURE_DISK_WITNESS);
 }
@@ -444,6 +449,7 @@ static bool change_volume_setting(struct apply *apply, Wire__Volume *volume,
 		{ "portals", apply_portals_want, FEATURE_PORTALS },
 		{ "witness", check_witness, FEATURE_DISK_WITNESS },
 		{ "on_loss", apply_stranded_set_policy, FEATURE_STRANDED },
+		{ "mark", apply_mark_set, FEATURE_VOLUME_MARKS },
 	};
 	const char *names[ARRAY_SIZE(keys)];
 	size_t n = 0;
