@@ -24,6 +24,7 @@
 #include "agents/vm/vm.h"
 #include "agents/vm/write_probe.h"
 #include "base/mem.h"
+#include "domain/volume_path.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -272,31 +273,67 @@ struct volume_job {
 	bool begun;
 };
 
+/* A mark that cannot be looked for counts as missing. */
+static bool is_mark_missing(const char *path, const struct vm_mark *mark)
+{
+	return mark->text[0] && !mark->provers && volume_mark_find(path, mark->text) < 0;
+}
+
+bool vm_facts_lacks_mark(struct agent *agent, const char *file)
+{
+	_cleanup_(freep) char *path = NULL;
+	struct vm_mark mark = { 0 };
+
+	pthread_mutex_lock(&agent->lock);
+	for (size_t i = 0; !path && i < agent->facts->volumes_n; i++) {
+		const char *target = agent->facts->volumes[i]->path;
+
+		if (domain_path_on_volume(file, &target, 1, NULL)) {
+			path = mem_strdup(target);
+			mark = agent->facts->volumes[i]->mark;
+		}
+	}
+	pthread_mutex_unlock(&agent->lock);
+	return path && is_mark_missing(path, &mark);
+}
+
 /* stat() on a volume whose server is away may hang: this is its own job. */
 static void run_volume(struct job *job, struct libvirt_connection *link)
 {
 	struct volume_job *look = (struct volume_job *)job;
 	struct statvfs fs;
 	struct stat st;
-	bool there, is_written, news;
+	bool there, is_written, is_unmarked, is_proven, news;
+	struct vm_mark mark;
 	uint32_t probe_node;
 
 	look->begun = true;
 	pthread_mutex_lock(&look->agent->lock);
 	look->volume->asked_ms = clock_ms();
 	probe_node = look->volume->probe_node;
+	mark = look->volume->mark;
 	pthread_mutex_unlock(&look->agent->lock);
 	there = stat(look->volume->path, &st) == 0 && S_ISDIR(st.st_mode) &&
 		access(look->volume->path, W_OK) == 0;
-	if (!there || statvfs(look->volume->path, &fs) < 0)
+	is_unmarked = there && is_mark_missing(look->volume->path, &mark);
+	is_proven = there && mark.provers &&
+		    volume_mark_prove(look->volume->path, mark.text, mark.node, mark.provers);
+	if (!there || is_unmarked || statvfs(look->volume->path, &fs) < 0)
 		fs = (struct statvfs){ 0 };
-	is_written = there && probe_node && write_probe_passes(look->volume->path, probe_node);
+	is_written = there && !is_unmarked && probe_node &&
+		     write_probe_passes(look->volume->path, probe_node);
 	pthread_mutex_lock(&look->agent->lock);
+	news = is_unmarked != look->volume->is_unmarked ||
+	       is_proven != !!look->volume->proven[0] ||
+	       strcmp(mark.text, look->volume->mark.text) != 0 ||
+	       mark.provers != look->volume->mark.provers;
+	look->volume->is_unmarked = is_unmarked;
+	snprintf(look->volume->proven, VOLUME_MARK_SIZE, "%s", is_proven ? mark.text : "");
 	look->volume->is_written = is_written;
 	look->volume->asked_ms = 0;
 	look->volume->free_mib = fs.f_bavail * fs.f_frsize >> 20;
 	look->volume->size_mib = (fs.f_blocks - fs.f_bfree + fs.f_bavail) * fs.f_frsize >> 20;
-	news = !look->volume->looked || (there && look->volume->there_ms == 0);
+	news |= !look->volume->looked || (there && look->volume->there_ms == 0);
 	look->volume->there_ms = there ? clock_ms() : 0;
 	look->volume->looked = true;
 	look->volume->looking = false;
@@ -369,14 +406,21 @@ static void await_volumes(struct agent *agent)
 	}
 }
 
-/* A look that still waits for a thread says nothing about the storage. */
+/*
+ * A look that still waits for a thread says nothing about the storage. A directory without its mark
+ * is not lost, because a lost volume can get the node powered off.
+ */
 static void tell_volume_state(const struct vm_volume *volume, uint64_t now_ms,
 			      Wire__NodeFacts *facts)
 {
 	bool is_there = volume->there_ms && now_ms - volume->there_ms < VOLUME_LATE_MS;
 	bool hangs = volume->asked_ms && now_ms - volume->asked_ms >= GATHER_MS;
 
-	if (is_there)
+	if (is_there && volume->proven[0])
+		facts_add_name(&facts->proven_marks, &facts->n_proven_marks, volume->proven);
+	if (is_there && volume->is_unmarked)
+		facts_add_name(&facts->unmarked_volumes, &facts->n_unmarked_volumes, volume->name);
+	else if (is_there)
 		facts_add_name(&facts->volumes, &facts->n_volumes, volume->name);
 	else if (hangs || (volume->looked && !volume->there_ms))
 		facts_add_name(&facts->lost_volumes, &facts->n_lost_volumes, volume->name);
@@ -410,6 +454,7 @@ static bool gather_volumes(struct agent *agent, Wire__NodeFacts *facts)
 	sort_names(facts->volumes, &facts->n_volumes);
 	sort_names(facts->lost_volumes, &facts->n_lost_volumes);
 	sort_names(facts->written_volumes, &facts->n_written_volumes);
+	sort_names(facts->unmarked_volumes, &facts->n_unmarked_volumes);
 	return whole;
 }
 
@@ -438,6 +483,20 @@ static struct vm_volume *take_volume(struct agent *agent, const char *path)
 	return NULL;
 }
 
+static struct vm_mark watched_mark(const Wire__Watch *watch, const Wire__Volume *volume)
+{
+	struct vm_mark mark = { .node = watch->node };
+	const char *text = volume->mark;
+
+	for (size_t i = 0; i < watch->n_proofs; i++)
+		if (watch->proofs[i]->volume == volume->id && watch->proofs[i]->nodes) {
+			text = watch->proofs[i]->mark;
+			mark.provers = watch->proofs[i]->nodes;
+		}
+	snprintf(mark.text, sizeof(mark.text), "%s", text);
+	return mark;
+}
+
 /*
  * Replaces the list. A volume that is being looked at is left to itself: its job still points to
  * it.
@@ -456,6 +515,7 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 		free(volumes[i]->name);
 		volumes[i]->name = mem_strdup(watch->volumes[i]->name);
 		volumes[i]->probe_node = watch->volumes[i]->fence_on_loss ? watch->node : 0;
+		volumes[i]->mark = watched_mark(watch, watch->volumes[i]);
 	}
 	for (size_t i = 0; i < agent->facts->volumes_n; i++) {
 		struct vm_volume *old = agent->facts->volumes[i];

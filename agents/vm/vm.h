@@ -29,6 +29,7 @@
 #include "agents/vm/usage_delta.h"
 #include "domain/metadata.h"
 #include "domain/nics.h"
+#include "file/volume_mark.h"
 #include "migrate/libvirt/domain_state.h"
 #include "migrate/libvirt/final_status.h"
 #include "migrate/libvirt/migrate.h"
@@ -155,6 +156,13 @@ struct vm_volume {
 	uint64_t asked_ms; /* when the present look began; 0: none has */
 	uint32_t probe_node; /* this node, if it is to prove that it writes there; else 0 */
 	bool is_written;
+	struct vm_mark {
+		char text[VOLUME_MARK_SIZE]; /* "": the volume is known by its path alone */
+		uint32_t provers; /* the mark is yet to be proven by so many nodes; else 0 */
+		uint32_t node;    /* this node */
+	} mark;
+	bool is_unmarked; /* the last look found the directory, but not the mark on record */
+	char proven[VOLUME_MARK_SIZE]; /* the mark that the last look found to be proven, or "" */
 	uint64_t size_mib, free_mib; /* when it was last seen */
 };
 
@@ -462,6 +470,8 @@ void vm_facts_add_rooms(struct agent *agent, Wire__Usage *usage);
  * for it, and by then it must be known which of them lack what it names.
  */
 void vm_facts_tell_lacks(struct agent *agent);
+/* Looks now whether the volume that holds a file lacks its mark here. This may block. */
+bool vm_facts_lacks_mark(struct agent *agent, const char *file);
 /* guest_faults.c: adds them to the facts; never blocks. */
 void vm_faults_gather(struct agent *agent, Wire__NodeFacts *facts);
 /*

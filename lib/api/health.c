@@ -586,9 +586,16 @@ static void judge_volume_access(struct health_check *health_check, const json_t 
 {
 	const json_t *missing = json_object_get(volume, "missing_on"), *member, *node;
 	const char *name = field_text(volume, "name");
-	json_t *told = json_array();
+	json_t *told = json_array(), *unmarked = json_object_get(volume, "unmarked_on");
+	bool is_nowhere = json_array_size(unmarked) &&
+			  !json_array_size(json_object_get(volume, "there_on"));
 	size_t i;
 
+	/* A rolling upgrade waits for a status without problems, before the level can be raised. */
+	if (*field_text(volume, "mark_problem") && !field_is(volume, "mark_state", "needs-upgrade"))
+		health_found(health_check, is_nowhere ? STATUS_CRITICAL : STATUS_WARNING, name,
+			     "%s", field_text(volume, "mark_problem"));
+	json_array_extend(told, unmarked);
 	json_array_foreach(json_object_get(volume, "members"), i, member) {
 		const char *where = field_text(member, "node_name");
 		const char *reason = field_text(member, "reason");

@@ -121,6 +121,13 @@ static void begin_copy(struct copy *copy)
 	if (!snapshot_work_may_write(work, &copy->end) ||
 	    !snapshot_work_may_mirror(work, &copy->end))
 		return;
+	/* The node's facts are some seconds old, and the move ends by deleting the good image. */
+	if (vm_facts_lacks_mark(work->request->agent, move->to)) {
+		outcome_set(&copy->end, OUTCOME_REFUSED,
+			    "the volume that is to hold %s lacks its mark on this node: check that "
+			    "it is mounted", move->to);
+		return;
+	}
 	if (copy->kept->is_synchronous)
 		flags |= VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES;
 	if (move->to_device)

@@ -9,6 +9,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/lvm_disks.h"
+#include "clusterd/core/volume/mark.h"
 #include "clusterd/core/volume/resize.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
@@ -180,16 +181,23 @@ static json_t *view_volume_waits_for(const struct view *view)
 	return view_text(other ? other->name : "");
 }
 
-static bool view_node_reports(const Wire__Node *node, const Wire__Volume *volume)
+enum presence { THERE, MISSING, UNMARKED };
+
+static bool view_node_reports(const Wire__Node *node, const Wire__Volume *volume,
+			      enum presence presence)
 {
-	for (size_t i = 0; i < node->facts->n_volumes; i++)
-		if (strcmp(node->facts->volumes[i], volume->name) == 0)
-			return true;
-	return false;
+	const Wire__NodeFacts *facts = node->facts;
+	char *const *names = presence == UNMARKED ? facts->unmarked_volumes : facts->volumes;
+	size_t n = presence == UNMARKED ? facts->n_unmarked_volumes : facts->n_volumes;
+
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(names[i], volume->name) == 0)
+			return presence != MISSING;
+	return presence == MISSING;
 }
 
 /* The nodes that run VMs and can look, by their last reports. */
-static json_t *view_volume_nodes(const struct view *view, bool there)
+static json_t *view_volume_nodes(const struct view *view, enum presence presence)
 {
 	const struct state *state = view->source->state;
 	const Wire__Volume *volume = view->record;
@@ -200,7 +208,7 @@ static json_t *view_volume_nodes(const struct view *view, bool there)
 
 		if (volume_is_for(volume, node) && node->state == WIRE__NODE__STATE__UP &&
 		    node->facts && node->facts->agent_ok &&
-		    view_node_reports(node, volume) == there)
+		    view_node_reports(node, volume, presence))
 			json_array_append_new(names, view_text(node->name));
 	}
 	return names;
@@ -208,12 +216,53 @@ static json_t *view_volume_nodes(const struct view *view, bool there)
 
 static json_t *view_volume_there(const struct view *view)
 {
-	return view_volume_nodes(view, true);
+	return view_volume_nodes(view, THERE);
 }
 
 static json_t *view_volume_missing(const struct view *view)
 {
-	return view_volume_nodes(view, false);
+	return view_volume_nodes(view, MISSING);
+}
+
+static json_t *view_volume_unmarked(const struct view *view)
+{
+	return view_volume_nodes(view, UNMARKED);
+}
+
+static bool is_level_for_marks(const struct view *view)
+{
+	return feature_level(view->source->state) >= FEATURE_VOLUME_MARKS;
+}
+
+static json_t *view_volume_mark_state(const struct view *view)
+{
+	if (mark_is_awaited(view->record))
+		return view_text(is_level_for_marks(view) ? "unproven" : "needs-upgrade");
+	return view_text(mark_is_for(view->record) ? "marked" : "");
+}
+
+static json_t *view_volume_mark_problem(const struct view *view)
+{
+	_cleanup_(json_decrefp) json_t *unmarked = view_volume_unmarked(view);
+	_cleanup_(json_decrefp) json_t *there = view_volume_there(view);
+	_cleanup_(buf_free) struct buf nodes = { 0 }, text = { 0 };
+	const Wire__Volume *volume = view->record;
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(unmarked, i, node)
+		buf_printf(&nodes, "%s%s", i ? ", " : "", json_string_value(node));
+	if (mark_is_awaited(volume) && !is_level_for_marks(view))
+		buf_printf(&text, MSG_MARK_NEEDS_LEVEL, volume->name, volume->target);
+	else if (mark_is_awaited(volume))
+		buf_printf(&text, MSG_MARK_UNPROVEN, volume->name, volume->target, volume->name);
+	else if (nodes.len && json_array_size(there))
+		buf_printf(&text, MSG_MARK_MISSING_HERE, volume->name, buf_str(&nodes),
+			   volume->target);
+	else if (nodes.len)
+		buf_printf(&text, MSG_MARK_MISSING_EVERYWHERE, volume->name, volume->target,
+			   volume->name);
+	return view_text(buf_str(&text));
 }
 
 /* ---------------------------------------------------------------- volume */
@@ -301,6 +350,15 @@ static const struct view_field volume_fields[] = {
 	{ "missing_on", TEXTS, "names of the nodes that can run VMs but do not report its "
 	  "directory; briefly normal for a new volume",
 	  view_volume_missing },
+	{ "unmarked_on", TEXTS, "those of `missing_on` that have the directory, but not its mark",
+	  view_volume_unmarked },
+	{ "mark", TEXT, "for `dir`: the end of the name of its file `.clusterd-volume-MARK`" },
+	{ "mark_state", TEXT,
+	  "`marked`, `unproven`: too few nodes see each other's files, `needs-upgrade`: the "
+	  "feature level is below 4; `\"\"`: it takes no mark",
+	  view_volume_mark_state },
+	{ "mark_problem", TEXT, "what is wrong with its mark, and what to do; else `\"\"`",
+	  view_volume_mark_problem },
 	{ "members", OBJECTS, "how each node reaches it", .of = &member_table },
 	{ "owner", NUMBER, "the id of its owner; 0: none" },
 	{ "owner_name", NODE_NAME, "that node's name", .from = "owner" },
