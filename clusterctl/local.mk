@@ -211,6 +211,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/volume_grow.c \
 	%D%/cmd/volume_mount.c \
 	%D%/cmd/volume_mount.h \
+	%D%/cmd/volume_mark.c \
+	%D%/cmd/volume_mark.h \
 	%D%/cmd/volume_witness.c \
 	%D%/cmd/volume_witness.h \
 	%D%/cmd/volume_portals.c \

@@ -155,14 +155,9 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 		volume = volume_with_files(import, "cloud-init keeps its seed", ret_error);
 	if (!volume)
 		return false;
-	if (!new_disk_volume_is_mounted(volume)) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "volume %s is not mounted on this node: restore on a "
-					    "node that has it mounted, or choose another volume "
-					    "with --volume",
-					    field_text(volume, "name"));
+	if (!new_disk_check_mounted(volume, "restore on a node that has it mounted, or choose "
+				    "another volume with --volume", ret_error))
 		return false;
-	}
 	if (volume_disk_is_for(volume))
 		return restore_device_place(restore, file, volume, marked, ret_error);
 	file->volume = field_text(volume, "target");

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/user_input.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/cd_image.h"
@@ -296,6 +297,17 @@ static bool is_missing(const char *path)
 	return access(path, F_OK) < 0 && errno == ENOENT && access(directory, F_OK) == 0;
 }
 
+static bool disk_place_is_mounted(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
+{
+	_cleanup_(json_decrefp) json_t *volumes = NULL;
+	const json_t *volume;
+
+	if (!ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
+		return false;
+	volume = volume_of_file(volumes, path);
+	return !volume || new_disk_check_mounted(volume, NEW_DISK_ELSEWHERE, ret_error);
+}
+
 static bool disk_create_file(struct ctl *ctl, const char *path, const char *format,
 			     const char *size, struct ctl_error *ret_error)
 {
@@ -309,6 +321,8 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 					    size);
 		return false;
 	}
+	if (!disk_place_is_mounted(ctl, path, ret_error))
+		return false;
 	if (cli_has(ctl->call, "plan"))
 		return is_missing(path) ||
 		       CTL_REFUSE(ret_error, "invalid", "%s cannot be created, because it already "

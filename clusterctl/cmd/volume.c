@@ -10,19 +10,21 @@
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmd/volume_existing.h"
+#include "clusterctl/cmd/volume_mark.h"
 #include "clusterctl/cmd/volume_mount.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
-#include "process/clock.h"
+#include "file/volume_mark.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-enum { LOOK_MS = 3000, LOOK_PAUSE_MS = 100 };
+enum { MARK_LEVEL = 4 }; /* the feature level from which a volume's record has a mark */
 
+/* context: a list that gets the problems of marks. */
 static void row_of_volume(struct table *table, const json_t *volume, void *context)
 {
 	_cleanup_(freep) char *missing = show_texts(json_object_get(volume, "missing_on"));
@@ -35,48 +37,58 @@ static void row_of_volume(struct table *table, const json_t *volume, void *conte
 	table_cell(table, strcmp(field_text(volume, "driver"), "dir") == 0
 				  ? "declared shared" : field_text(volume, "state"));
 	table_cell_toned(table, *missing ? TABLE_WARN : TABLE_PLAIN, missing);
+	if (*field_text(volume, "mark_problem"))
+		json_array_append(context, json_object_get(volume, "mark_problem"));
 }
 
 int cmd_volume_list(struct ctl *ctl, const struct cli_call *call)
 {
 	static const char *const columns[] = { "NAME",   "DRIVER",     "TARGET",
 					       "STATE", "MISSING ON", NULL };
-
-	return show_list(
+	_cleanup_(json_decrefp) json_t *problems = json_array();
+	const json_t *problem;
+	size_t i;
+	int exit = show_list(
 		ctl, &(struct show_list){
 			     .verb = "volumes",
 			     .columns = columns,
 			     .row = row_of_volume,
+			     .context = problems,
 			     .empty = "There are no volumes yet; add one with clusterctl volume "
 				      "add.",
 		     });
+
+	fflush(stdout);
+	json_array_foreach(problems, i, problem)
+		ctl_say("Warning: %s.", json_string_value(problem));
+	return exit;
 }
 
 /* ---- volume add ---- */
 
-/* A witness runs no VMs, so it need not have what they need. */
-static bool is_witness(struct ctl *ctl)
+static json_t *status_or_none(struct ctl *ctl)
 {
 	struct ctl_error error = { 0 };
-	json_t *status = NULL, *node;
-	bool witness = false;
-	size_t i;
+	json_t *status = NULL;
 
 	if (!ctl_ask_object(ctl, ctl_request("status"), &status, &error))
 		ctl_error_free(&error);
-	json_array_foreach(json_object_get(status, "nodes"), i, node)
-		if (field_number(node, "id") ==
-		    field_number(json_object_get(status, "node"), "id"))
-			witness = field_true(node, "witness");
-	json_decref(status);
-	return witness;
+	return status;
+}
+
+/* A witness runs no VMs, so it need not have what they need. */
+static bool is_witness(const json_t *status)
+{
+	json_int_t self = field_number(json_object_get(status, "node"), "id");
+
+	return field_true(field_with_id(json_object_get(status, "nodes"), self), "witness");
 }
 
 /*
  * Checked here, since the daemon must not wait for a file server. A path that cannot be checked may
  * exist.
  */
-static bool may_be_there(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
+static bool may_be_there(const json_t *status, const char *path, struct ctl_error *ret_error)
 {
 	struct stat st;
 	int error = stat(path, &st) < 0 ? errno : 0;
@@ -84,7 +96,7 @@ static bool may_be_there(struct ctl *ctl, const char *path, struct ctl_error *re
 
 	if (error ? !is_missing : S_ISDIR(st.st_mode))
 		return true;
-	if (is_witness(ctl))
+	if (is_witness(status))
 		return true;
 	*ret_error = ctl_error_make(
 		EXIT_FAILED, "invalid",
@@ -93,53 +105,6 @@ static bool may_be_there(struct ctl *ctl, const char *path, struct ctl_error *re
 			   : "%s is not a directory, so it cannot be a volume",
 		path);
 	return false;
-}
-
-/* The nodes that report the volume with that id as missing. NULL if the volume is gone. */
-static json_t *missing_on(struct ctl *ctl, json_int_t id)
-{
-	struct ctl_error error = { 0 };
-	json_t *volumes = NULL, *missing;
-
-	if (!ctl_ask_list(ctl, ctl_request("volumes"), &volumes, &error))
-		ctl_error_free(&error);
-	missing = json_incref(json_object_get(field_with_id(volumes, id), "missing_on"));
-	json_decref(volumes);
-	return missing;
-}
-
-/* Nodes check a new volume at once; a node that stays silent for a while does not have it. */
-static json_t *wait_for_nodes(struct ctl *ctl, json_int_t id)
-{
-	uint64_t end_ms = clock_ms() + LOOK_MS;
-	json_t *missing = missing_on(ctl, id);
-
-	if (ctl->end_ms && ctl->end_ms < end_ms)
-		end_ms = ctl->end_ms;
-	while (json_array_size(missing) && clock_ms() < end_ms) {
-		json_t *now;
-
-		clock_sleep(LOOK_PAUSE_MS);
-		now = missing_on(ctl, id);
-		if (!now)
-			break;
-		json_decref(missing);
-		missing = now;
-	}
-	return missing;
-}
-
-static void warn_missing(const char *name, const char *path, const json_t *missing, bool is_store)
-{
-	_cleanup_(freep) char *nodes = show_texts(missing);
-
-	if (json_array_size(missing) && is_store)
-		ctl_say("Warning: %s is missing or not writable on %s: backups cannot run there "
-			"until this is fixed.", path, nodes);
-	else if (json_array_size(missing))
-		ctl_say("Warning: %s is missing or not writable on %s: VMs with a disk on %s "
-			"cannot run there until this is fixed.",
-			path, nodes, name);
 }
 
 static void mark_store(const char *path)
@@ -176,25 +141,40 @@ static void warn_of_link(struct ctl *ctl, const char *path)
 	}
 }
 
+/*
+ * Marks the directory on this node. Without a mark the volume is added all the same, and the nodes
+ * give it one when they see each other's files.
+ */
+static void mark_new_volume(const json_t *status, json_t *volume, char ret_mark[VOLUME_MARK_SIZE])
+{
+	if (field_number(json_object_get(status, "cluster"), "feature_level") >= MARK_LEVEL &&
+	    !is_witness(status) && volume_mark_create(field_text(volume, "target"), ret_mark) == 0)
+		json_object_set_new(volume, "mark", json_string(ret_mark));
+}
+
 /* Adds a directory that the cluster does not mount; returns the exit status. */
 static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *path)
 {
 	struct change change = { .name = cli_word(call, 0), .done = "%s is added" };
-	json_t *volume, *request, *verdict = NULL, *missing;
+	_cleanup_(json_decrefp) json_t *status = status_or_none(ctl), *added = NULL;
+	json_t *volume, *request, *verdict = NULL;
 	bool existing = cli_has(call, "existing");
+	char mark[VOLUME_MARK_SIZE] = "";
 	struct ctl_error error;
 	int exit;
 
-	if (!may_be_there(ctl, path, &error))
+	if (!may_be_there(status, path, &error))
 		return ctl_fail(ctl, &error);
 	if (existing && !cli_has(call, "plan") &&
 	    volume_existing_is_added(ctl, change.name, "dir", "target", path))
 		return volume_existing_finish(ctl, change.name, json_object(), change.done);
 	volume = json_pack("{s:s,s:s,s:s,s:b}", "name", change.name, "driver", "dir", "target",
 			   path, "declared_shared", cli_has(call, "declared-shared"));
+	if (!cli_has(call, "plan") && !volume_is_for_backups(call))
+		mark_new_volume(status, volume, mark);
 	request = json_pack("{s:s,s:{s:{s:o}}}", "do", "command", "command", "volume_add", "volume",
 			    volume_with_purpose(volume, call));
-	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
+	if (!volume_mark_send(ctl, request, path, mark, &verdict, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "plan"))
 		return volume_finish_plan(ctl, verdict, change.name);
@@ -202,13 +182,10 @@ static int add_dir(struct ctl *ctl, const struct cli_call *call, const char *pat
 		mark_store(path);
 		warn_of_link(ctl, path);
 	}
-	missing = ctl->wait ? wait_for_nodes(ctl, field_number(verdict, "record")) : NULL;
-	if (missing)
-		json_object_set(verdict, "missing_on", missing);
+	added = volume_mark_await_nodes(ctl, verdict);
 	exit = existing ? volume_existing_finish(ctl, change.name, verdict, change.done)
 			: change_finish(ctl, verdict, &change);
-	warn_missing(change.name, path, missing, volume_is_for_backups(call));
-	json_decref(missing);
+	volume_mark_warn(added, change.name, path, volume_is_for_backups(call));
 	return exit;
 }
 

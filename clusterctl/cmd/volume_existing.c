@@ -38,8 +38,8 @@ static bool is_readable_here(const json_t *volume)
 {
 	if (volume_disk_is_for(volume))
 		return field_is(volume, "state", "online") && !field_true(volume, "unlisted");
-	return field_is(volume, "driver", "dir") ||
-	       (field_is(volume, "state", "online") && new_disk_volume_is_mounted(volume));
+	return (field_is(volume, "driver", "dir") || field_is(volume, "state", "online")) &&
+	       new_disk_volume_is_mounted(volume);
 }
 
 /* NULL with an error. */

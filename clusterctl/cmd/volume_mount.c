@@ -89,6 +89,7 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "reason", field_text(volume, "reason"));
 	show_line(table, "refused", field_text(volume, "refusal"));
 	show_line(table, "note", waits);
+	show_line(table, "warning", field_text(volume, "mark_problem"));
 	show_line(table, "owner", field_text(volume, "owner_name"));
 	show_line(table, "disk witness", field_text(volume, "witness"));
 	show_line(table, "on_loss", field_true(volume, "fence_on_loss") ? "fence" : "");

@@ -133,6 +133,23 @@ static const struct cli_command commands[] = {
 			   "--ask-secret",
 	},
 	{
+		.words = "volume mark",
+		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
+		.options = {
+			{ "force", NULL,
+			  "mark this node's directory even if other nodes find the old mark, or "
+			  "disks of VMs are missing" },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_volume_mark,
+		.brief = "give a directory volume a new mark",
+		.help = "Writes a new mark into the directory of a volume on this node. From then "
+			"on, only nodes that find this mark use the volume. Use it when the mark "
+			"was deleted, or was left behind when you copied the volume's files.",
+		.example = "  clusterctl volume mark vms",
+	},
+	{
 		.words = "volume grow",
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
 		.flags = CLI_CHANGES,

@@ -47,11 +47,8 @@ bool content_is_here(const json_t *volume, struct ctl_error *ret_error)
 				  "volume %s cannot be read on this node (%s): run this%s on a "
 				  "node that has it",
 				  name, strerror(errno), ctl_as_root());
-	return new_disk_volume_is_mounted(volume) || CTL_REFUSE(ret_error, "not-ready",
-								"volume %s is not mounted on this "
-								"node: use a node that has it "
-								"mounted (clusterctl volume list)",
-								name);
+	return new_disk_check_mounted(
+		volume, "use a node that has it mounted (clusterctl volume list)", ret_error);
 }
 
 json_t *content_describe(const json_t *volume, const char *file, const struct stat *st,

@@ -121,13 +121,8 @@ static bool clone_choose_volume(struct clone *clone, struct ctl_error *ret_error
 						    "disks must be files: choose another volume "
 						    "with --volume",
 						    field_text(volume, "name"));
-		else if (!new_disk_volume_is_mounted(volume))
-			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-						    "volume %s is not mounted on this node: create "
-						    "the clone on a node that has it mounted "
-						    "(clusterctl volume list)",
-						    field_text(volume, "name"));
-		else
+		else if (new_disk_check_mounted(volume, "create the clone on a node that has it "
+						"mounted (clusterctl volume list)", ret_error))
 			break;
 		return false;
 	}

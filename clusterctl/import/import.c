@@ -146,11 +146,14 @@ bool import_choose_volume(struct import *import, const char *name, struct ctl_er
 		name = field_text(json_array_get(usable, 0), "name");
 	json_array_foreach(import->volumes, i, volume)
 		if (name && field_is(volume, "name", name)) {
-			if (!volume_takes_disks(volume, ret_error))
+			has_files = !volume_disk_is_for(volume);
+			if (!volume_takes_disks(volume, ret_error) ||
+			    (has_files &&
+			     !new_disk_check_mounted(volume, "clusterctl volume list shows where "
+						     "it is mounted", ret_error)))
 				return false;
 			import->volume = field_text(volume, "target");
 			import->disk_format = new_disk_format(volume);
-			has_files = !volume_disk_is_for(volume);
 		}
 	if (import->volume && !has_files)
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",

@@ -23,6 +23,7 @@
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/staging.h"
 #include "clusterctl/vm/vm_directory.h"
+#include "file/volume_mark.h"
 #include "image/qemu_img.h"
 
 enum { NAMES_TRIED = 1000 };
@@ -349,11 +350,38 @@ int new_disk_create(const char *path, const char *format, uint64_t bytes, bool t
 
 bool new_disk_volume_is_mounted(const json_t *volume)
 {
-	_cleanup_(freep) char *above = mem_printf("%s/..", field_text(volume, "target"));
+	const char *target = field_text(volume, "target"), *mark = field_text(volume, "mark");
+	_cleanup_(freep) char *above = mem_printf("%s/..", target);
 	struct stat st, parent;
 
-	return field_is(volume, "driver", "dir") || stat(field_text(volume, "target"), &st) < 0 ||
-	       stat(above, &parent) < 0 || st.st_dev != parent.st_dev;
+	if (field_is(volume, "driver", "dir"))
+		return !*mark || volume_mark_find(target, mark) == 0;
+	return stat(target, &st) < 0 || stat(above, &parent) < 0 || st.st_dev != parent.st_dev;
+}
+
+static bool refuse_unmarked(const json_t *volume, struct ctl_error *ret_error)
+{
+	const char *name = field_text(volume, "name"), *target = field_text(volume, "target");
+	int r = volume_mark_find(target, field_text(volume, "mark"));
+
+	if (r < 0 && r != -ENOENT)
+		return CTL_REFUSE(ret_error, "not-ready",
+				  "volume %s cannot be read on this node (%s): run this%s on a "
+				  "node that has it", name, strerror(-r), ctl_as_root());
+	return CTL_REFUSE(ret_error, "not-ready",
+			  "volume %s is missing on this node, because %s lacks its mark: mount the "
+			  "shared storage, or use a node that has it; clusterctl volume show %s "
+			  "says more", name, target, name);
+}
+
+bool new_disk_check_mounted(const json_t *volume, const char *remedy, struct ctl_error *ret_error)
+{
+	if (new_disk_volume_is_mounted(volume))
+		return true;
+	if (*field_text(volume, "mark"))
+		return refuse_unmarked(volume, ret_error);
+	return CTL_REFUSE(ret_error, "not-ready", "volume %s is not mounted on this node: %s",
+			  field_text(volume, "name"), remedy);
 }
 
 static bool disks_check_room(const struct new_disks *disks, const json_t *volume,
@@ -418,21 +446,13 @@ static bool disks_create_files(struct new_disks *disks, const json_t *volume,
 	return false;
 }
 
-static bool disks_check_mounted(const json_t *volume, struct ctl_error *ret_error)
-{
-	return new_disk_volume_is_mounted(volume) ||
-	       CTL_REFUSE(ret_error, "not-ready", "volume %s is not mounted on this node: create "
-			  "the disk on a node that has it mounted (clusterctl volume list)",
-			  field_text(volume, "name"));
-}
-
 static bool fill_volume(struct new_disks *disks, const struct new_disk *first,
 			struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	struct incoming *incoming;
 
-	if (!disks_check_mounted(first->volume, ret_error))
+	if (!new_disk_check_mounted(first->volume, NEW_DISK_ELSEWHERE, ret_error))
 		return false;
 	if (staging_join(disk_volume_path(first), first->directory ?: disks->vm, &incoming,
 			 &why) < 0) {
@@ -456,7 +476,8 @@ bool new_disks_fit(const struct new_disks *disks, struct ctl_error *ret_error)
 {
 	for (size_t i = 0; i < disks->n; i++)
 		if (is_first_of_volume(disks, i) && !disks->disks[i].is_device &&
-		    (!disks_check_mounted(disks->disks[i].volume, ret_error) ||
+		    (!new_disk_check_mounted(disks->disks[i].volume, NEW_DISK_ELSEWHERE,
+					     ret_error) ||
 		     !disks_check_room(disks, disks->disks[i].volume, ret_error)))
 			return false;
 	return true;

@@ -53,6 +53,9 @@ char *new_disk_resolve(const json_t *volumes, const char *word, struct ctl_error
  * lost.
  */
 bool new_disk_volume_is_mounted(const json_t *volume);
+/* The same, with an error. remedy: what to do about a volume that the cluster mounts. */
+bool new_disk_check_mounted(const json_t *volume, const char *remedy, struct ctl_error *ret_error);
+#define NEW_DISK_ELSEWHERE "create the disk on a node that has it mounted (clusterctl volume list)"
 
 /*
  * Understands one more word, which may also be the path of a disk that is on a volume already.

@@ -83,27 +83,6 @@ static bool warm_connect(struct warm *warm, struct ctl_error *ret_error)
 
 /* ---- the copies ---- */
 
-static bool warm_choose_volume(struct warm *warm, struct ctl_error *ret_error)
-{
-	struct import *import = warm->import;
-	const json_t *volume;
-	size_t i;
-
-	if (!import_choose_volume(import, cli_value(import->call, "volume"), ret_error))
-		return false;
-	json_array_foreach(import->volumes, i, volume)
-		if (field_is(volume, "target", import->volume) &&
-		    !new_disk_volume_is_mounted(volume)) {
-			*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-						    "volume %s is not mounted on this node: "
-						    "clusterctl volume list shows where it is "
-						    "mounted",
-						    field_text(volume, "name"));
-			return false;
-		}
-	return true;
-}
-
 static bool warm_save(const struct warm *warm, struct ctl_error *ret_error)
 {
 	int r = warm_progress_write(warm->work, warm->progress);
@@ -590,7 +569,8 @@ int import_warm(struct import *import)
 	struct ctl_error error = { 0 };
 	int exit;
 
-	if (!warm_read_call(&warm, &error) || !warm_choose_volume(&warm, &error))
+	if (!warm_read_call(&warm, &error) ||
+	    !import_choose_volume(import, cli_value(import->call, "volume"), &error))
 		exit = ctl_fail(import->ctl, &error);
 	else
 		exit = cli_has(import->call, "abandon") ? warm_abandon(&warm) : warm_pass(&warm);

@@ -666,3 +666,20 @@ class VolumeGrow(VolumeSet):
 
 class VolumeMove(VolumeSet):
     command, more_words = "volume move", ["n2"]
+
+
+class VolumeMark(VolumeSet):
+    """A new mark replaces the old one while VMs use the directory, and no node may lose the volume by that."""
+    command, weight, more_words = "volume mark", 0.4, ["--force"]
+
+    def mark(self, world):
+        return [volume.get("mark") for volume in world.near.ask(do="volumes") if volume["name"] == self.given[0]]
+
+    def do(self, world, before, with_plan):
+        self.marks = [self.mark(world)]
+        super().do(world, before, with_plan)
+        self.marks.append(self.mark(world))
+
+    def judge(self, world, model, before, after):
+        if self.marks[0] == self.marks[1]:
+            self.wrong("effect", "the volume has kept its mark")

@@ -107,6 +107,8 @@ static void write_file(const char *path, const char *text)
 	close(fd);
 }
 
+#define NO_VOLUMES { "{\"do\":\"volumes\"}", { OK("[]") } }
+
 /* A file that is there is never written over, and what stands in it is not believed. */
 static void test_files(void)
 {
@@ -123,7 +125,8 @@ static void test_files(void)
 	fake_daemon_play(&(struct scene){ .line = none, .exit = 1,
 					  .err = "to create it, specify a size, such as --size "
 						 "20G" });
-	fake_daemon_play(&(struct scene){ .line = again, .exit = 1, .err = "already exists" });
+	fake_daemon_play(&(struct scene){ .line = again, .script = { NO_VOLUMES }, .exit = 1,
+					  .err = "already exists" });
 	fake_daemon_play(&(struct scene){
 		.line = odd,
 		.script = { { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
@@ -145,14 +148,16 @@ static void test_made(void)
 	line = mem_printf("vm disk add web1 %s --size 1M", path);
 	fake_daemon_play(&(struct scene){
 		.line = line,
-		.script = { { "{\"do\":\"vm-disk-add\"}", { NO("busy", "it is being moved") } } },
+		.script = { NO_VOLUMES,
+			    { "{\"do\":\"vm-disk-add\"}", { NO("busy", "it is being moved") } } },
 		.exit = 1,
 		.err = "it is being moved" });
 	CU_ASSERT_EQUAL(access(path, F_OK), -1);
 	/* The first time it may have been done. */
 	fake_daemon_play(&(struct scene){
 		.line = line,
-		.script = { { "{\"do\":\"vm-disk-add\"}", { HANG_UP } },
+		.script = { NO_VOLUMES,
+			    { "{\"do\":\"vm-disk-add\"}", { HANG_UP } },
 			    { "{\"do\":\"vm-disk-add\"}", { NO("no-quorum", "no quorum") } } },
 		.exit = EXIT_UNKNOWN,
 		.err = "the change may or may not have been made" });
@@ -160,7 +165,8 @@ static void test_made(void)
 	unlink(path);
 	fake_daemon_play(&(struct scene){
 		.line = line,
-		.script = { { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
+		.script = { NO_VOLUMES,
+			    { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
 		.err = "done\n" });
 	CU_ASSERT_EQUAL(stat(path, &file), 0);
 	CU_ASSERT_EQUAL(file.st_size, 1024 * 1024);
