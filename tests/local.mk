@@ -200,7 +200,7 @@ dist_check_SCRIPTS += %D%/sim/check-sim
 # tests/programs builds only what a test needs. The variable keeps Automake's own rule for the log.
 sim_log = %D%/sim/check-sim.log
 $(sim_log): %D%/sim/sim %D%/sim/large %D%/sim/repsim %D%/trace/libtrace.a %D%/unit/libunit.a
-EXTRA_DIST += %D%/sim/README.md %D%/sim/mutants %D%/sim/campaign %D%/regress
+EXTRA_DIST += %D%/sim/README.md %D%/sim/mutants %D%/sim/campaign %D%/sim/departures %D%/regress
 
 # What the load history costs; see tests/bench.
 check_PROGRAMS += %D%/bench/history

@@ -13,6 +13,7 @@
 #include "clusterd/core/apply.h"
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/leader_private.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
@@ -171,8 +172,9 @@ int core_genesis(const Wire__Command *genesis, struct update *update)
 /* ------------------------------------------------------------------ leaving */
 
 /*
- * Peers must not take a stop for a death: they are notified first, for a bounded time. Leases that
- * this node needs no more are dropped in the rest of that time.
+ * Peers must not take a stop for a death: they are notified first, for a bounded time. In the rest
+ * of that time this node drops the leases that it needs no more, and keeps voting while the others
+ * end the leases that depend on it (fencing/self_fence.h).
  */
 static void run_leave(struct core *core, struct update *update)
 {
@@ -188,7 +190,8 @@ static void run_leave(struct core *core, struct update *update)
 	if (told)
 		exec_order_self_fence(core, update);
 	over = core->left || core->now_ms >= core->leave_ms + LEAVE_MS || !self;
-	if (over || (told && !exec_keeps_leases(core, update))) {
+	if (over || (told && !exec_keeps_leases(core, update) &&
+		     !self_fence_unbacked(core->state, core->standing.members))) {
 		core->left = true;
 		update->leave = LEAVE_CLEAN;
 		update->leave_why = told ? "left cleanly" : "left without being heard";
@@ -200,6 +203,7 @@ static void run_leave(struct core *core, struct update *update)
 	if (core_said_lately(core, &core->freeze_ms, &core->freeze_epoch, FREEZE_AGAIN_MS, update))
 		return;
 	freeze.freeze_ms = state_setting_number(core->state, SET_NODE_FREEZE_S) * 1000;
+	freeze.members = core->standing.epoch_nodes;
 	core_propose_body(core, &freeze.base, update);
 }
 

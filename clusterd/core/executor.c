@@ -447,6 +447,7 @@ static void rest_vms(struct core *core)
 static void rest_without_part(struct core *core, struct update *update)
 {
 	exec_end_fences(core, update);
+	exec_drop_ended_session(core, update);
 	reconcile_queue_rest(core, RECONCILER_VOLUMES);
 	reconcile_queue_rest(core, RECONCILER_BEATS);
 	reconcile_queue_rest(core, RECONCILER_RING);

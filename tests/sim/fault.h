@@ -28,7 +28,7 @@ enum fault_kind {
 	FAULT_POWER,    /* the node has no power for a ms; nor has its power device if b is 1 */
 	FAULT_BLACKOUT, /* nodes a have no power for b ms */
 	FAULT_KILL,     /* SIGKILL for the daemon, which is started again after a ms */
-	FAULT_STOP,     /* SIGTERM */
+	FAULT_STOP,     /* SIGTERM; with b = 1, which is never drawn, the power goes afterwards */
 	FAULT_COROSYNC, /* Corosync dies, and the daemon with it, for a ms; guests run on */
 	FAULT_FREEZE,   /* SIGSTOP, for a ms */
 	FAULT_SUSPEND,  /* the whole machine, guests and all, stands still for a ms */

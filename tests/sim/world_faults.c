@@ -126,6 +126,7 @@ static void do_stop(struct world *world, struct machine *machine, uint64_t a, ui
 		return;
 	world_tell(machine->world, "n%u: daemon is asked to stop", machine->id);
 	machine->leaving = true;
+	machine->shuts_down = b == 1;
 	machine->freed_ms = a + 1;
 	world_input(machine, &input);
 }
@@ -385,6 +386,7 @@ void world_do(struct world *world, const struct fault *fault)
 {
 	struct machine *machine = &world->machines[fault->node];
 
+	world->has_failed |= fault->kind != FAULT_STOP;
 	/* A list may name a machine that the seed has not. */
 	if (fault->node <= world->nodes && machine->spare <= (fault->kind == FAULT_ADD))
 		doers[fault->kind](world, machine, fault->a, fault->b);

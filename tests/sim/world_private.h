@@ -87,6 +87,7 @@ struct machine {
 	struct input *inbox;
 	size_t inbox_n, inbox_cap;
 	bool leaving;
+	bool shuts_down;		/* the machine is switched off when its daemon has left */
 
 	struct disk *disk, *copy;
 	struct storage_backend *backend; /* which has to hold what the disk holds */
@@ -163,6 +164,7 @@ struct world {
 	uint64_t beats_sent;
 	uint64_t joined_us;		/* when a majority of the voters was together last */
 	uint64_t mute_us;		/* when the volume has last failed a node */
+	bool has_failed;		/* there was another fault than a clean stop */
 	struct admin *admin;
 	struct processors *processors;
 	struct invariants *invariants;

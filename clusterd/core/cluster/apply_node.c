@@ -348,6 +348,7 @@ void apply_node_freeze(struct apply *apply)
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id, MSG_NODE_LEAVES,
 			 text_format_ms(text, node->freeze_ms));
 	apply_commit(apply, node);
+	apply_self_fence_leave(apply, apply->command->node_freeze->members);
 }
 
 bool apply_address_ok(struct apply *apply, uint32_t id, const char *value)

@@ -9,6 +9,7 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/log/voters.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "fence/lease.h"
 #include "messages/fence.h"
 
@@ -22,6 +23,37 @@ bool self_fence_is_wanted(const struct state *state)
 	/* The record, not its time: that runs out by a commit, and none begins without one. */
 	return voters.n >= 3 && state_setting_number(state, SET_FENCE_SELF) &&
 	       !state_cluster(state)->disarm;
+}
+
+bool self_fence_is_backed(const struct state *state, uint32_t node, uint64_t heard)
+{
+	struct voters voters;
+	size_t others = 0;
+
+	state_voters(state, &voters);
+	for (size_t i = 0; i < voters.n; i++) {
+		const Wire__Node *voter = state_node(state, voters.nodes[i]);
+
+		/* clusterd-beat goes on without a daemon, unless that has announced a shutdown. */
+		others += voter && voter->id != node && (heard & vm_phase_bit(voters.nodes[i])) &&
+			  (voter->state == WIRE__NODE__STATE__UP ||
+			   voter->state == WIRE__NODE__STATE__DAEMON_DOWN);
+	}
+	return others >= voters_majority(&voters);
+}
+
+uint64_t self_fence_unbacked(const struct state *state, uint64_t members)
+{
+	uint64_t unbacked = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->self_fence && node->state == WIRE__NODE__STATE__UP &&
+		    !self_fence_is_backed(state, (uint32_t)node->id, UINT64_MAX))
+			unbacked |= vm_phase_bit((uint32_t)node->id);
+	}
+	return unbacked & members;
 }
 
 bool self_fence_has_lease(const Wire__Node *node)
@@ -106,6 +138,10 @@ static const char *session_begin(struct apply *apply, Wire__Node *node)
 
 	if (node->self_fence || !self_fence_is_wanted(apply->state))
 		return MSG_SELF_FENCE_HAS_SESSION;
+	/* The step may have been on its way while a voter left. */
+	if (apply_has(apply, FEATURE_LEAVE_ENDS_LEASES) &&
+	    !self_fence_is_backed(apply->state, (uint32_t)node->id, UINT64_MAX))
+		return MSG_SELF_FENCE_TOO_FEW_VOTERS;
 	if (was_alone(apply, node))
 		count_end(apply, node, apply->command->self_fence_set->lost);
 	if (self_fence_pause_ms(node, apply->clock_ms))
@@ -179,6 +215,23 @@ void apply_self_fence_set(struct apply *apply)
 	}
 	apply_refuse(apply, WIRE__VERDICT__CODE__STALE, "%s", why);
 	record_free(node);
+}
+
+/* members is empty below FEATURE_LEAVE_ENDS_LEASES. */
+void apply_self_fence_leave(struct apply *apply, uint64_t members)
+{
+	uint64_t unbacked = self_fence_unbacked(apply->state, members);
+
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *record = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
+		Wire__Node *node;
+
+		if (!(unbacked & vm_phase_bit((uint32_t)record->id)))
+			continue;
+		node = record_copy(&record->base);
+		record_message((ProtobufCMessage **)&node->self_fence, NULL);
+		self_fence_store_node(apply, node);
+	}
 }
 
 /* ------------------------------------------------------------------ silence */

@@ -194,6 +194,7 @@ static void self_fence_send_order(struct core *core, Wire__BeatsOrder *order, st
 	}
 	buf_free(&core->executor->beats_order);
 	core->executor->beats_order = packed;
+	core->executor->beats_session = order->session;
 	wire_free(update->beats);
 	update->beats = order;
 }
@@ -215,6 +216,26 @@ void exec_retire_self_fence(struct core *core, struct update *update)
 {
 	if (core->outside[0])
 		self_fence_send_order(core, new_order(core), update);
+}
+
+/*
+ * The quorum may go right after the entry that has ended the session. Only the session is taken out
+ * of the last order, because the other records may not be checked yet.
+ */
+void exec_drop_ended_session(struct core *core, struct update *update)
+{
+	const struct buf *last = &core->executor->beats_order;
+	const Wire__Node *self = state_node(core->state, core->node);
+	ProtobufCMessage *copy;
+	Wire__BeatsOrder *order;
+
+	if (!core->executor->beats_session || !self || self->self_fence ||
+	    wire_unpack(&wire__beats_order__descriptor, last->data, last->len, &copy) < 0)
+		return;
+	order = (Wire__BeatsOrder *)copy;
+	order->session = order->voters = 0;
+	order->starve = false;
+	self_fence_send_order(core, order, update);
 }
 
 /* An administrator wants to see that its watchdog works (power_test.h). */
@@ -312,21 +333,12 @@ static void hold_session_back(struct core *core, const Wire__SelfFence *fence,
 		take_step(core, WIRE__SELF_FENCE_SET__WHAT__ARM, &state, update);
 }
 
-/*
- * Could the others hold a majority without this node, and prove anything of it? If not, a session
- * is useless, and at the next death it would end guests for nothing.
- */
+/* A clusterd-beat that has not reported yet may hear all voters. */
 static bool is_heard_by_enough(const struct core *core)
 {
 	const Wire__BeatsState *beats = core->executor->beats;
-	struct voters voters;
-	uint64_t others;
 
-	if (!beats)
-		return true;
-	state_voters(core->state, &voters);
-	others = beats->present & voters_nodes(&voters) & ~vm_phase_bit(core->node);
-	return (size_t)__builtin_popcountll(others) >= voters_majority(&voters);
+	return self_fence_is_backed(core->state, core->node, beats ? beats->present : UINT64_MAX);
 }
 
 /* A witness has no guests that could end. */

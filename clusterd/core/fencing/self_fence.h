@@ -8,11 +8,15 @@
  *
  *	nothing --BEGIN--> session --ARM--> armed --END--> nothing
  *
- * Only the node itself takes these steps. Its clusterd-beat keeps the session that is on record,
- * and no other; so what is armed here is kept there, and is over here before it is there. When a
- * majority of the session's voters has committed that it is silent, the node has none of the
- * cluster's guests any more. The node may be up and have other guests: this does not prove that a
- * machine is off, or that it writes to no volume.
+ * The node itself takes these steps. Its clusterd-beat keeps the session that is on record, and no
+ * other; so what is armed here is kept there, and is over here before it is there. When a majority
+ * of the session's voters has committed that it is silent, the node has none of the cluster's
+ * guests any more. The node may be up and have other guests: this does not prove that a machine is
+ * off, or that it writes to no volume.
+ *
+ * A voter that leaves cleanly may take the quorum with it, and then no END could be committed. So
+ * it stays until the sessions that depend on it have ended, for as long as a leave may take. From
+ * FEATURE_LEAVE_ENDS_LEASES on, the entry of its leave ends them, so that no slow node is missed.
  */
 
 #include "clusterd/core/state/state.h"
@@ -24,6 +28,18 @@
  * the same, and its silence still proves that.
  */
 bool self_fence_is_wanted(const struct state *state);
+
+/*
+ * Could the other voters hold a majority without the node, and so prove its silence? If not, its
+ * session is useless, and would end guests for nothing when one more voter goes. Only voters count
+ * that are among those heard, and are not on record as away.
+ */
+bool self_fence_is_backed(const struct state *state, uint32_t node, uint64_t heard);
+/*
+ * Those of the members that are up, and have a session that is not backed. A node that is cut off
+ * is left out: it ends its guests anyway, and its session is the proof of that.
+ */
+uint64_t self_fence_unbacked(const struct state *state, uint64_t members);
 
 /*
  * Twice in a row, within an hour, the node has ended its guests while a majority was there: what

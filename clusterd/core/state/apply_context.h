@@ -230,6 +230,8 @@ void apply_fences_inherit(struct apply *apply, uint32_t from, uint32_t to);
 
 /* apply_self_fence.c: a voter has booted, and what it had said of others' silence is void. */
 void apply_self_fence_forget(struct apply *apply, uint32_t voter);
+/* A node has left cleanly: ends the sessions of those members that depended on its vote. */
+void apply_self_fence_leave(struct apply *apply, uint64_t members);
 
 /* apply_isolation.c: the record says that a lost node is isolated, or no more: an event. */
 void apply_isolation_note(struct apply *apply, const Wire__Node *node);

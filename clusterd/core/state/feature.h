@@ -113,6 +113,7 @@ enum feature {
 	FEATURE_BACKUP_POLICIES = 3,	/* the VMs of a tag share a backup schedule */
 	/* Level 4 is not released yet: whatever apply learns until then is a line here, = 4. */
 	FEATURE_FOURTH = 4,
+	FEATURE_LEAVE_ENDS_LEASES = 4,	/* a voter's leave ends the leases that need it */
 	FEATURE_VOLUME_MARKS = 4,	/* a directory is known by a mark on it */
 };
 

@@ -194,6 +194,7 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 550, FEATURE_UPTIME },
 	{ &wire__told__descriptor, 560, FEATURE_WEBHOOKS },
 	{ &wire__vm__descriptor, 551, FEATURE_VM_APPLY },
+	{ &wire__node_freeze__descriptor, 600, FEATURE_LEAVE_ENDS_LEASES },
 	{ &wire__volume__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 601, FEATURE_VOLUME_MARKS },

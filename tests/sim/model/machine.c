@@ -235,6 +235,7 @@ void machine_kill_daemon(struct machine *machine, uint64_t again_ms)
 void machine_daemon_left(struct machine *machine, enum leave leave, const char *why)
 {
 	struct world *world = machine->world;
+	uint64_t off_ms = machine->freed_ms;
 	bool back = !machine->leaving;
 
 	world_tell(world, "n%u: daemon ends: %s", machine->id, why);
@@ -244,6 +245,11 @@ void machine_daemon_left(struct machine *machine, enum leave leave, const char *
 		daemon_ends(machine, SIZE_MAX, STORAGE_BACKEND_CLOSED,
 			    back ? RESTART_MS : machine->freed_ms);
 	machine->leaving = false;
+	if (machine->shuts_down) {
+		machine->shuts_down = false;
+		machine_power_off(machine);
+		machine_power_on(machine, off_ms);
+	}
 	if (leave != LEAVE_DAMAGED)
 		return;
 	machine->lost = true;

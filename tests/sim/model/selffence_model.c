@@ -230,6 +230,8 @@ static void judge_end(const struct machine *machine)
 	const struct lease_state *beats = &machine->beats;
 	uint64_t well = 0;
 
+	if (!world->has_failed)
+		world_fail(world, "n%u ends its guests, and others have only left", machine->id);
 	for (uint32_t id = 1; id <= world->nodes; id++)
 		if (is_steady(&world->machines[id]) &&
 		    world->machines[id].beats.silent[machine->id - 1] < beats->session)

@@ -5,6 +5,7 @@
 
 #include "clusterd/core/fencing/network_disks.h"
 #include "clusterd/core/fencing/self_fence.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/fence.h"
 #include "tests/trace/world_private.h"
@@ -144,6 +145,69 @@ static void test_old_beat(void)
 	CU_ASSERT_FALSE(network_disks_outlive_lease(vm, &old));
 	old.feature_max = 2;
 	CU_ASSERT_TRUE(network_disks_outlive_lease(vm, &old));
+	world_free(world);
+}
+
+/* The machines go off as soon as their daemons have left, and the quorum with them. */
+static void test_clean_shutdowns(void)
+{
+	for (uint32_t level = FEATURE_THIRD; level <= FEATURE_LEAVE_ENDS_LEASES; level++) {
+		struct world *world = begin(3);
+		const char *vm = vm_on(world, 1);
+
+		world_raise_level(world, level);
+		for (unsigned n = 2; n <= 3; n++) {
+			world_stop_daemon(world, n);
+			world_settle(world, 100);
+			CU_ASSERT_EQUAL(world_left(world, n), LEAVE_CLEAN);
+			CU_ASSERT_FALSE(is_armed(world, 1));
+			world_kill_node(world, n);
+		}
+		world_settle(world, 60000);
+		CU_ASSERT_EQUAL(world_runs(world, vm), 1);
+		world_start_node(world, 2);
+		world_start_node(world, 3);
+		world_settle(world, 30000);
+		CU_ASSERT_TRUE(is_armed(world, 1));
+		world_free(world);
+	}
+}
+
+/* With five voters, the others can spare one; and the lease of a lost node stays its proof. */
+static void test_leave_keeps_other_leases(void)
+{
+	struct world *world = begin(5);
+	const char *vm = vm_on(world, 5);
+
+	world_raise_level(world, FEATURE_LEAVE_ENDS_LEASES);
+	world_stop_daemon(world, 2);
+	world_settle(world, 1000);
+	CU_ASSERT_TRUE(is_armed(world, 1) && is_armed(world, 5));
+	world_start_daemon(world, 2);
+	world_settle(world, 5000);
+	world_split(world, 1 << 4);
+	world_settle(world, 5000);
+	world_stop_daemon(world, 2);
+	world_settle(world, 1000);
+	CU_ASSERT_FALSE(is_armed(world, 1));
+	world_settle(world, 30000);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PROVEN), 1);
+	CU_ASSERT(world_runs(world, vm) && world_runs(world, vm) != 5);
+	world_free(world);
+}
+
+/* A node that is cut off does not hear that the others leave, and they may start its VMs. */
+static void test_lost_majority_still_kills(void)
+{
+	struct world *world = begin(3);
+	const char *vm = vm_on(world, 1);
+
+	world_raise_level(world, FEATURE_LEAVE_ENDS_LEASES);
+	world_split(world, 1 << 0);
+	world_stop_daemon(world, 2);
+	world_stop_daemon(world, 3);
+	world_settle(world, 20000);
+	CU_ASSERT_EQUAL(world_runs(world, vm), 0);
 	world_free(world);
 }
 
@@ -400,6 +464,9 @@ static void test_removed(void)
 UNIT_MAIN("clusterd/core/fencing/exec_self_fence", { "cut off", test_cut_off },
 	  { "late writes", test_late_writes }, { "old beat", test_old_beat },
 	  { "volumes", test_volumes },
+	  { "clean shutdowns", test_clean_shutdowns },
+	  { "a leave keeps other leases", test_leave_keeps_other_leases },
+	  { "a lost majority still kills", test_lost_majority_still_kills },
 	  { "removed", test_removed }, { "just enough", test_just_enough },
 	  { "no daemon", test_no_daemon }, { "off", test_off }, { "disarmed", test_disarmed },
 	  { "force", test_force }, { "flapping", test_flapping }, { "brake", test_brake })
