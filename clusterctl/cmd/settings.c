@@ -163,8 +163,14 @@ int cmd_settings_set(struct ctl *ctl, const struct cli_call *call)
 	change.done = done;
 	exit = change_command(ctl, "setting_set",
 			      json_pack("{s:s,s:s}", "name", change.name, "value", value), &change);
-	if (exit == EXIT_OK && strcmp(change.name, "fence.self") == 0 &&
-	    text_parse_bool(value, &yes) == 0 && !yes)
+	if (exit != EXIT_OK || strcmp(change.name, "fence.self") != 0 ||
+	    text_parse_bool(value, &yes) < 0)
+		return exit;
+	if (yes)
+		ctl_say("Once a node is armed, it kills its VMs if it loses contact with the "
+			"majority of the voters, also if those have failed. Voters that are shut "
+			"down cleanly disarm the others first.");
+	else
 		wait_leases_await_end(ctl);
 	return exit;
 }
