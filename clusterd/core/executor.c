@@ -139,6 +139,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	local->job = news->job;
 	replace_string(&local->reason, news->reason);
 	replace_string(&local->text, news->text);
+	exec_self_fence_explain(core, local);
 	exec_learn_emptied(local, news);
 	local->upkeep.has_crashed |= news->state == WIRE__DOMAIN_NEWS__STATE__RUNNING &&
 				     news->cause == WIRE__VM_REPORT__CAUSE__CRASHED;

@@ -270,6 +270,7 @@ struct executor {
 	uint64_t grown_ms;		/* when one of them was seen to have grown; 0 = never */
 	Wire__BeatsState *beats;	/* clusterd-beat's last report; NULL: not yet */
 	struct buf beats_order;		/* the last order, packed */
+	uint64_t beats_over_ms;		/* when it reported the last lost lease; 0: never */
 	uint64_t beats_session;		/* the session that this order names; 0: none */
 	uint64_t beats_watched;		/* `watched` when it was made */
 	uint64_t beats_ms, beats_epoch;	/* of the last proposal about that */
@@ -446,6 +447,8 @@ void exec_retire_self_fence(struct core *core, struct update *update);
 /* Tells clusterd-beat that the session has ended, also without a quorum. */
 void exec_drop_ended_session(struct core *core, struct update *update);
 void exec_self_fence_news(struct core *core, const Wire__BeatsState *state);
+/* Names self-fencing as the cause if the guest has died when the lease was lost. */
+void exec_self_fence_explain(const struct core *core, struct local_vm *local);
 /*
  * This machine is about to be reset, since what its guests wrote may still be on its way to a disk.
  * Until then they must not be reported gone.

@@ -82,7 +82,7 @@ static void end_guests(struct world *world, unsigned node)
 			continue;
 		snprintf(line, sizeof(line), "n%u ends a guest, as it is cut off", node);
 		world_tell(world, line);
-		host_guest_ends(machine->host, vms[i], WIRE__VM_REPORT__CAUSE__KILLED);
+		host_guest_ends(machine->host, vms[i], WIRE__VM_REPORT__CAUSE__CRASHED);
 	}
 }
 

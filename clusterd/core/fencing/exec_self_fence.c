@@ -2,6 +2,7 @@
 /* This node's lease, and what it has heard of others': between the log and clusterd-beat. */
 #include "clusterd/core/executor_private.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
@@ -15,10 +16,31 @@
 #include "messages/fence.h"
 #include "wire/message.h"
 
-enum { REPEAT_MS = 1000, VOLUMES_MAX = 2 };
+enum { REPEAT_MS = 1000, VOLUMES_MAX = 2, KILLED_WITHIN_MS = 10000 };
+
+/* The VM agent sees only that QEMU has died, and may report that before or after clusterd-beat. */
+void exec_self_fence_explain(const struct core *core, struct local_vm *local)
+{
+	uint64_t over_ms = core->executor->beats_over_ms;
+
+	if (!over_ms || local->state != WIRE__DOMAIN_NEWS__STATE__ABSENT ||
+	    local->cause != WIRE__VM_REPORT__CAUSE__CRASHED ||
+	    local->state_ms + BEATS_END_MS < over_ms ||
+	    local->state_ms > over_ms + KILLED_WITHIN_MS)
+		return;
+	free(local->text);
+	local->text = mem_strdup(MSG_SELF_FENCE_KILLED_VM);
+}
 
 void exec_self_fence_news(struct core *core, const Wire__BeatsState *state)
 {
+	struct local_vm *local;
+
+	if (state->over && core->executor->beats_lost != state->session) {
+		core->executor->beats_over_ms = core->now_ms;
+		idmap_each (&core->executor->vms, i, local)
+			exec_self_fence_explain(core, local);
+	}
 	reconcile_queue_hear(&core->queue, TOPIC_HERE);
 	wire_free(core->executor->beats);
 	core->executor->beats = wire_dup(&state->base);

@@ -208,6 +208,11 @@ static void test_lost_majority_still_kills(void)
 	world_stop_daemon(world, 3);
 	world_settle(world, 20000);
 	CU_ASSERT_EQUAL(world_runs(world, vm), 0);
+	world_split(world, 0);
+	world_start_daemon(world, 2);
+	world_start_daemon(world, 3);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_KILLED_VM), 1);
 	world_free(world);
 }
 
