@@ -271,6 +271,7 @@ unit_tests += \
 	tests/unit/clusterd/control/test_stuck \
 	tests/unit/clusterd/control/test_derived_state \
 	tests/unit/clusterd/control/test_live_migration \
+	tests/unit/clusterd/control/test_node_faults \
 	tests/unit/clusterd/control/test_power_loss \
 	tests/unit/clusterd/control/test_protection \
 	tests/unit/clusterd/control/test_read \

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "clusterd/control/command/command.h"
 #include "clusterd/control/command/disk_name.h"
+#include "clusterd/control/node_faults.h"
 #include "clusterd/control/view/backup.h"
 #include "clusterd/control/vm_faults.h"
 #include "clusterd/control/words.h"
@@ -488,7 +489,7 @@ static void on_disks_known(void *context, const struct disk_users_answer *answer
 static void begin_change(struct client *client, const json_t *request)
 {
 	struct control *operator= client->operator;
-	_cleanup_(freep) char *warning = NULL, *fault = NULL;
+	_cleanup_(freep) char *warning = NULL, *fault = NULL, *quorum = NULL;
 	struct api_error refusal;
 
 	if (!control_client_may(client, access_name_change(request), access_change_role(request)))
@@ -503,6 +504,9 @@ static void begin_change(struct client *client, const json_t *request)
 	fault = vm_faults_warning_of(core_state(operator->core), client->command);
 	if (fault)
 		client_warn(client, "%s", fault);
+	quorum = node_faults_warning_of(core_state(operator->core), client->command);
+	if (quorum)
+		client_warn(client, "%s", quorum);
 	client->plan = json_is_true(json_object_get(request, "plan"));
 	control_client_set_state(client, WAITING);
 	control_client_listen(client);

@@ -2,8 +2,13 @@
 #include "clusterd/control/node_faults.h"
 
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/cluster/hardware.h"
+#include "clusterd/core/log/voters.h"
+#include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/stranded.h"
+#include "clusterd/core/witness/disk_witness.h"
+#include "messages/fence.h"
 #include "messages/survive.h"
 
 enum { LIST_MAX = 20 };
@@ -107,4 +112,29 @@ json_t *node_faults_of_volumes(const struct view *view)
 			list_losses(view->source, volume, list);
 	}
 	return list;
+}
+
+/* A node is drained in order to be switched off, so drained voters count as gone. */
+char *node_faults_warning_of(const struct state *state, const Wire__Command *command)
+{
+	const Wire__Node *node = command->body_case == WIRE__COMMAND__BODY_NODE_DRAIN
+					 ? state_node_named(state, command->node_drain->name)
+					 : NULL;
+	struct voters voters;
+	size_t left = 0;
+
+	if (!node || state_cluster(state)->halt || witness_in_force(state))
+		return NULL;
+	state_voters(state, &voters);
+	for (size_t i = 0; i < voters.n; i++) {
+		const Wire__Node *other = state_node(state, voters.nodes[i]);
+
+		left += other && other != node && other->state == WIRE__NODE__STATE__UP &&
+			!other->drained;
+	}
+	if (voters.n < 2 || left >= voters_majority(&voters) ||
+	    !(voters_nodes(&voters) & vm_phase_bit((uint32_t)node->id)))
+		return NULL;
+	return mem_printf(MSG_DRAIN_COSTS_QUORUM, node->name, left, voters.n,
+			  voters_majority(&voters));
 }

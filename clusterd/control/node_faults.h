@@ -11,4 +11,7 @@ json_t *node_faults_of_hardware(const struct view *view);
 /* The NFS and directory volumes that a node has lost while its VMs need them, at most 20. */
 json_t *node_faults_of_volumes(const struct view *view);
 
+/* The warning for a command that drains a node which the quorum needs, or NULL. */
+char *node_faults_warning_of(const struct state *state, const Wire__Command *command);
+
 #endif
