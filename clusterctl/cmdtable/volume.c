@@ -270,14 +270,17 @@ static const struct cli_command commands[] = {
 		.words = "image remove",
 		.args = { { "VOLUME:FILE", CLI_TEXT, CLI_ONE } },
 		.options = {
+			{ "assume-unused", NULL,
+			  "delete the file even if it is not known whether a VM needs it" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},
 		.run = cmd_image_remove,
 		.brief = "delete an ISO, an image or an orphaned disk",
 		.help = "Deletes a file that volume content lists. It refuses a file that a VM "
-			"uses, that QEMU has open, or that another image on the volume is built "
-			"on.",
+			"uses, that QEMU has open, or that another image is built on. It also "
+			"refuses while that is not known, as when no node can read an image of a "
+			"VM.",
 		.example = "  clusterctl image remove data1:iso/debian-13-netinst.iso",
 	},
 };
