@@ -15,7 +15,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "domain/hardware.h"
-#include "image/qcow2.h"
+#include "image/parts.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "wire/message.h"
@@ -26,41 +26,6 @@ enum {
 };
 
 /* ---------------------------------------------------------------- headers */
-
-static void header_text(const uint8_t *data, size_t size, uint64_t at, uint64_t len, char **into)
-{
-	if (!*into && len && qcow2_bytes(data, size, at, len))
-		*into = mem_strndup((const char *)data + at, len);
-}
-
-bool image_header_parse(const uint8_t *data, size_t size, struct image_header *ret)
-{
-	struct qcow2_extension extension;
-	struct qcow2_header header;
-	struct qcow2_walk walk;
-
-	if (!qcow2_parse(data, size, QCOW2_NEED_ALL, &header) || header.version < 2)
-		return false;
-	*ret = (struct image_header){ 0 };
-	if (header.backing_at)
-		header_text(data, size, header.backing_at, header.backing_len, &ret->backing);
-	walk = (struct qcow2_walk){ data, header.extensions_at, size };
-	while (qcow2_walk_next(&walk, &extension)) {
-		if (extension.type == QCOW2_EXTENSION_BACKING_FORMAT)
-			header_text(data, size, extension.at, extension.len, &ret->backing_format);
-		else if (extension.type == QCOW2_EXTENSION_DATA_FILE &&
-			 (header.incompatible & QCOW2_HAS_DATA_FILE))
-			header_text(data, size, extension.at, extension.len, &ret->data);
-	}
-	return true;
-}
-
-void image_header_free(struct image_header *header)
-{
-	free(header->backing);
-	free(header->backing_format);
-	free(header->data);
-}
 
 /* A block device is never opened: that would keep LVM from deactivating it. */
 static bool header_read(const char *path, struct image_header *ret)
@@ -108,16 +73,16 @@ static bool leads_elsewhere(const char *named, const char *plain)
 	       (stat(plain, &b) < 0 || a.st_dev != b.st_dev || a.st_ino != b.st_ino);
 }
 
-/* The path of a file that an image names; NULL: there is none, or it is "nbd://…" or "json:…". */
+/* The path of a file that an image names; NULL: there is none, or no single one, as with "nbd:". */
 static char *path_from(const char *image, const char *name)
 {
-	_cleanup_(freep) char *named = NULL, *plain = NULL;
+	_cleanup_(argv_free) struct argv paths = { 0 };
+	_cleanup_(freep) char *plain = NULL;
+	const char *named;
 
-	if (!name || !*name || name[strcspn(name, ":/")] == ':')
+	if (!name || !*name || !image_name_paths(image, name, &paths) || paths.count != 1)
 		return NULL;
-	named = *name == '/' ? mem_strdup(name)
-			     : mem_printf("%.*s/%s", (int)(strrchr(image, '/') - image), image,
-					  name);
+	named = paths.items[0];
 	plain = without_dots(named);
 	if (*plain != '/')
 		return NULL;

@@ -15,14 +15,6 @@
 
 #include "wire/schema.pb-c.h"
 
-/* The files that a qcow2 header names. The strings are NULL where it names nothing. */
-struct image_header {
-	char *backing, *backing_format, *data;
-};
-/* False: the bytes are not the beginning of a qcow2 image. */
-bool image_header_parse(const uint8_t *data, size_t size, struct image_header *ret);
-void image_header_free(struct image_header *header);
-
 /* The files below an image, the nearest first. The last one may be missing. */
 struct image_files {
 	struct image_file {

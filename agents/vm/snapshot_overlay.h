@@ -1,29 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Finds an overlay: an image that is built on another one, and was written after it.
- *
- * A snapshot of a guest that runs gives it a new file to write to, built on the one that it had. If
- * its node dies before the cluster has learnt of that, the record still names the old one, and a
- * guest that starts from there has lost what it wrote since. The new file shows it: it names the
- * old one, and is younger. A file that was merged back is older than the image that it was merged
- * into.
- */
+/* Keeps a guest from writing to an image that has an overlay (image/overlay.h). */
 #ifndef AGENTS_VM_SNAPSHOT_OVERLAY_H
 #define AGENTS_VM_SNAPSHOT_OVERLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
+#include "image/overlay.h"
 #include "wire/schema.pb-c.h"
 
-/* Whether the header of a qcow2 image names that one, letter for letter, as the one below it. */
-bool overlay_names(const char *image, const char *below);
-
-/* Such a file beside the image, for free(); NULL: there is none. Only qcow2 is looked at. */
-char *overlay_find(const char *image);
-
 /*
- * -ESTALE with a sentence if there is one beside path, or beside the file that path is a link to.
+ * -ESTALE with a sentence if overlay_find() finds one for path.
  * name: the guest that is to start; NULL for a disk that is added to a running one. path: where the
  * disk is on this node, however the definition names it.
  */

@@ -7,6 +7,10 @@ noinst_LIBRARIES += %D%/libimage.a
 	%D%/image_tool.h \
 	%D%/merge_space.c \
 	%D%/merge_space.h \
+	%D%/overlay.c \
+	%D%/overlay.h \
+	%D%/parts.c \
+	%D%/parts.h \
 	%D%/qcow2.c \
 	%D%/qcow2.h \
 	%D%/qemu_img.c \
@@ -16,4 +20,5 @@ EXTRA_DIST += %D%/README.md
 
 unit_tests += \
 	tests/unit/image/test_merge_space \
+	tests/unit/image/test_parts \
 	tests/unit/image/test_qcow2

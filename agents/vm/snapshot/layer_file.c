@@ -43,7 +43,7 @@ static int sync_directory_of(const char *path)
 	return strchr(path, '/') ? file_sync_above(path) : -EINVAL;
 }
 
-/* Hidden, so that nothing takes a half-made file for an image (snapshot_overlay.h). */
+/* Hidden, so that nothing takes a half-made file for an image (image/overlay.h). */
 static char *draft_path(const char *path)
 {
 	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;

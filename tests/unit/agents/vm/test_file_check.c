@@ -14,6 +14,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "process/run.h"
+#include "image/parts.h"
 #include "tests/unit/unit.h"
 #include "wire/limits.h"
 #include "wire/message.h"
