@@ -111,6 +111,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/host_resources.h \
 	%D%/vm/image_files.c \
 	%D%/vm/image_files.h \
+	%D%/vm/image_headers.c \
+	%D%/vm/image_headers.h \
 	%D%/vm/image_owner.c \
 	%D%/vm/image_owner.h \
 	%D%/vm/inventory.c \
@@ -329,6 +331,7 @@ unit_tests += \
 	tests/unit/agents/vm/test_save_watch \
 	tests/unit/agents/vm/test_snapshot_overlay \
 	tests/unit/agents/vm/test_snapshot_start \
+	tests/unit/agents/vm/test_image_headers \
 	tests/unit/agents/vm/test_image_owner \
 	tests/unit/agents/volume/test_latency_file \
 	tests/unit/agents/common/test_worker_pool \

@@ -12,7 +12,7 @@
 #include "process/clock.h"
 #include "wire/message.h"
 
-enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__LOG + 1, LOOKS_MAX = 4 };
+enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__IMAGES + 1, LOOKS_MAX = 4 };
 /* An answer waits for an open epoch as long as it can still count. */
 enum { AGAIN_MS = 50, AGAIN_FOR_MS = SURVEY_MS - SURVEY_LOOK_MS };
 
@@ -261,6 +261,8 @@ static void look_into(struct subject *subject, const Wire__Survey *asked)
 	body->drill = asked->drill ? wire_dup(&asked->drill->base) : NULL;
 	if (subject->id == WIRE__SURVEY__SUBJECT__LOG)
 		body->log = wire_dup(&asked->log->base);
+	if (subject->id == WIRE__SURVEY__SUBJECT__IMAGES)
+		body->images = wire_dup(&asked->images->base);
 	body->node = survey->ops->node(survey->context);
 	request.deadline_ms = SURVEY_LOOK_MS;
 	request.body_case = WIRE__AGENT_REQUEST__BODY_SURVEY;
@@ -280,13 +282,14 @@ static void on_end(void *context)
 }
 
 static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subject subject,
-				Wire__Drill *drill, Wire__LogAsk *log)
+				Wire__Drill *drill, Wire__LogAsk *log, Wire__ImagesAsk *images)
 {
 	Wire__Survey body = WIRE__SURVEY__INIT;
 
 	body.subject = subject;
 	body.drill = drill;
 	body.log = log;
+	body.images = images;
 	if (!survey->ops->send(survey->context, FRAME_SURVEY, &body.base))
 		return 0;
 	/* Two overlapping queries both end when the later one does. */
@@ -298,7 +301,7 @@ static uint64_t query_broadcast(struct cluster_query *survey, Wire__Survey__Subj
 
 uint64_t cluster_query_begin(struct cluster_query *survey, Wire__Survey__Subject subject)
 {
-	return query_broadcast(survey, subject, NULL, NULL);
+	return query_broadcast(survey, subject, NULL, NULL, NULL);
 }
 
 uint64_t cluster_query_join(struct cluster_query *survey, Wire__Survey__Subject subject)
@@ -319,12 +322,25 @@ bool cluster_query_may_drill(const struct cluster_query *survey, const Wire__Dri
 
 uint64_t cluster_query_begin_drill(struct cluster_query *survey, Wire__Drill *drill)
 {
-	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__DRILL, drill, NULL);
+	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__DRILL, drill, NULL, NULL);
 }
 
 uint64_t cluster_query_begin_log(struct cluster_query *survey, Wire__LogAsk *log)
 {
-	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__LOG, NULL, log);
+	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__LOG, NULL, log, NULL);
+}
+
+uint64_t cluster_query_begin_images(struct cluster_query *survey, Wire__ImagesAsk *images)
+{
+	return query_broadcast(survey, WIRE__SURVEY__SUBJECT__IMAGES, NULL, NULL, images);
+}
+
+bool cluster_query_images_ask(const Wire__ImagesAsk *images, uint32_t node)
+{
+	for (size_t i = 0; images && i < images->n_nodes; i++)
+		if (images->nodes[i] == node)
+			return true;
+	return false;
 }
 
 const Wire__Seen *cluster_query_answer(const struct cluster_query *survey,
@@ -375,6 +391,8 @@ static bool is_for_us(struct cluster_query *survey, const Wire__Survey *asked)
 		return false;
 	if (asked->subject == WIRE__SURVEY__SUBJECT__LOG)
 		return asked->log && asked->log->node == survey->ops->node(survey->context);
+	if (asked->subject == WIRE__SURVEY__SUBJECT__IMAGES)
+		return cluster_query_images_ask(asked->images, survey->ops->node(survey->context));
 	if (asked->subject != WIRE__SURVEY__SUBJECT__DRILL)
 		return true;
 	if (!drill || !cluster_query_may_drill(survey, drill))

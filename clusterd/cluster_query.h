@@ -59,6 +59,9 @@ bool cluster_query_may_drill(const struct cluster_query *survey, const Wire__Dri
 uint64_t cluster_query_begin_drill(struct cluster_query *survey, Wire__Drill *drill);
 /* The same for the node that is to send a part of a log. */
 uint64_t cluster_query_begin_log(struct cluster_query *survey, Wire__LogAsk *log);
+/* The same for the nodes that are to read the headers of images, and whether a node is one. */
+uint64_t cluster_query_begin_images(struct cluster_query *survey, Wire__ImagesAsk *images);
+bool cluster_query_images_ask(const Wire__ImagesAsk *images, uint32_t node);
 /* Have all these nodes answered since then (bit n-1), or is it too late for that? */
 bool cluster_query_is_over(const struct cluster_query *survey, Wire__Survey__Subject subject,
 			   uint64_t since_ms, uint64_t nodes);

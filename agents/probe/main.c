@@ -2,7 +2,8 @@
 /*
  * clusterd-agent-probe --state-dir DIR: looks once into what the daemon asks for on descriptor 3,
  * what this node is or how it reaches the others, whether two names are one disk here, or what a
- * log says, reports it, and ends. With --tell it writes its findings to stdout, for people.
+ * log or the header of an image says, reports it, and ends. With --tell it writes its findings to
+ * stdout, for people.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -13,6 +14,7 @@
 
 #include "agents/common/serve.h"
 #include "agents/probe/log_part.h"
+#include "agents/vm/image_headers.h"
 #include "agents/vm/same_disk.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -213,6 +215,8 @@ static int probe_request_answer(struct channel *channel, uint64_t id,
 		findings_add(&findings, "clock", "", "%llu", (unsigned long long)survey->heard_ms);
 	if (survey->log) {
 		reply.seen = log_part_read(survey->log, NULL);
+	} else if (survey->images) {
+		reply.seen = image_headers_read(survey->images);
 	} else {
 		probes_run(place, survey, &findings);
 		reply.seen = findings_to_reply(survey->subject, &findings);

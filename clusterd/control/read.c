@@ -54,6 +54,7 @@ enum key {
 	KEY_RANGE = 1 << 12,
 	KEY_FAILURE = 1 << 13,
 	KEY_OFF = 1 << 14,
+	KEY_IMAGES = 1 << 15,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -492,7 +493,7 @@ static json_t *answer_of(const struct read_request *reading, const struct view_s
 
 /*
  * A witness has no volumes, an absent node cannot be asked, and a drill or the question for a log
- * is for the nodes that it names.
+ * or for images is for the nodes that it names.
  */
 static bool is_asked(const struct read_request *reading, const struct view_source *source,
 		     const Wire__Node *node)
@@ -504,6 +505,8 @@ static bool is_asked(const struct read_request *reading, const struct view_sourc
 		return false;
 	if (reading->log)
 		return reading->log->node == node->id;
+	if (reading->images)
+		return cluster_query_images_ask(reading->images, (uint32_t)node->id);
 	for (size_t i = 0; drill && i < drill->n_nodes; i++)
 		if (drill->nodes[i] == node->id)
 			return true;
@@ -518,6 +521,8 @@ static uint64_t ask_nodes(const struct read_request *reading)
 		return cluster_query_begin_drill(reading->survey, reading->drill);
 	if (reading->log)
 		return cluster_query_begin_log(reading->survey, reading->log);
+	if (reading->images)
+		return cluster_query_begin_images(reading->survey, reading->images);
 	return reading->untrusted ? cluster_query_join(reading->survey, reading->verb->subject)
 				  : cluster_query_begin(reading->survey, reading->verb->subject);
 }
@@ -614,6 +619,8 @@ static const struct verb verbs[] = {
 	{ "drill", KEY_DRILL, 0, page_drill, .subject = WIRE__SURVEY__SUBJECT__DRILL,
 	  .changes = true },
 	{ "log", KEY_LOG, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__LOG,
+	  .role = ROLE_ADMINISTRATOR },
+	{ "headers", KEY_IMAGES, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__IMAGES,
 	  .role = ROLE_ADMINISTRATOR },
 	{ "validation", 0, 0, page_validation },
 	{ "settings", 0, 0, page_settings },
@@ -765,6 +772,9 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 	case KEY_LOG:
 		reading->log = message_of(value, &wire__log_ask__descriptor);
 		return reading->log != NULL;
+	case KEY_IMAGES:
+		reading->images = message_of(value, &wire__images_ask__descriptor);
+		return reading->images != NULL;
 	default:
 		return false;
 	}
@@ -780,7 +790,7 @@ static unsigned key_named(const char *name)
 		{ "limit", KEY_LIMIT }, { "follow", KEY_FOLLOW }, { "range_s", KEY_RANGE },
 		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
 		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG }, { "whole", KEY_WHOLE },
-		{ "failure", KEY_FAILURE }, { "off", KEY_OFF },
+		{ "failure", KEY_FAILURE }, { "off", KEY_OFF }, { "images", KEY_IMAGES },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -819,6 +829,7 @@ static int take_keys(struct read_request *reading, const json_t *request,
 		       : verb->required & KEY_NODE  ? "node"
 		       : verb->required & KEY_DRILL ? "drill"
 		       : verb->required & KEY_LOG   ? "log"
+		       : verb->required & KEY_IMAGES ? "images"
 		       : verb->required & KEY_AFTER ? "after"
 						    : "operation");
 		return -EINVAL;
@@ -855,6 +866,7 @@ void read_request_free(struct read_request *reading)
 		return;
 	wire_free(reading->drill);
 	wire_free(reading->log);
+	wire_free(reading->images);
 	history_query_free(reading->history);
 	json_decref(reading->names);
 	json_decref(reading->rest);

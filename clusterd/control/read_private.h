@@ -46,6 +46,7 @@ struct read_request {
 	uint64_t since_ms;		/* when the nodes were asked */
 	Wire__Drill *drill;		/* to do that; else NULL */
 	Wire__LogAsk *log;		/* to send that; else NULL */
+	Wire__ImagesAsk *images;	/* to read these; else NULL */
 	uint64_t range_s;
 	char *failure;			/* the only one that is asked for; NULL: all */
 	bool is_off;			/* the drained node is assumed to be switched off */

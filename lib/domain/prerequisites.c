@@ -4,9 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/mem.h"
+#include "domain/definition.h"
 #include "domain/edit_private.h"
+#include "domain/hardware.h"
 #include "domain/hardware_read.h"
+#include "wire/message.h"
 
 static void prerequisite_add(struct prerequisites *list, struct prerequisite item)
 {
@@ -105,4 +109,32 @@ void domain_prerequisites_free(struct prerequisites *list)
 	}
 	free(list->items);
 	*list = (struct prerequisites){ 0 };
+}
+
+static const char *format_of_file(const Wire__Essence *essence, const char *path)
+{
+	for (size_t i = 0; i < essence->n_disks; i++)
+		if (strcmp(essence->disks[i]->source, path) == 0 && *essence->disks[i]->format)
+			return essence->disks[i]->format;
+	return "raw";
+}
+
+bool domain_revert_files(const char *xml, size_t len,
+			 void (*take)(void *context, const char *path, const char *format),
+			 void *context)
+{
+	_cleanup_(domain_prerequisites_free) struct prerequisites list = { 0 };
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(wire_freep) Wire__Essence *essence = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(xml, len, &hardware, why, sizeof(why)) < 0 ||
+	    domain_essence_read(xml, len, NULL, &essence, why, sizeof(why)) < 0)
+		return false;
+	domain_prerequisites(hardware, &list);
+	for (size_t i = 0; i < list.n; i++)
+		if (list.items[i].kind != PREREQUISITE_MEDIUM && *list.items[i].name == '/')
+			take(context, list.items[i].name,
+			     format_of_file(essence, list.items[i].name));
+	return true;
 }

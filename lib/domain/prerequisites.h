@@ -35,4 +35,12 @@ struct prerequisites {
 void domain_prerequisites(const struct hardware *hardware, struct prerequisites *ret);
 void domain_prerequisites_free(struct prerequisites *list);
 
+/*
+ * Calls back with each file that a revert to this definition needs, and its format; that is "raw"
+ * for all but disks. A revert can do without a CD. False: it is no definition.
+ */
+bool domain_revert_files(const char *xml, size_t len,
+			 void (*take)(void *context, const char *path, const char *format),
+			 void *context);
+
 #endif
