@@ -26,6 +26,7 @@
 #include "domain/metadata.h"
 #include "domain/screen.h"
 #include "domain/volume_path.h"
+#include "image/overlay.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -99,6 +100,36 @@ static const char *why_disk_is_left(const struct restore *restore, const Wire__D
 								 : NULL;
 }
 
+/* Each overlay is younger than the image below it, so the way up ends. NULL: there is none. */
+static char *newest_overlay(const char *path)
+{
+	char *newest = overlay_find(path), *next;
+
+	while (newest && (next = overlay_find(newest))) {
+		free(newest);
+		newest = next;
+	}
+	return newest;
+}
+
+/* A header does not say whose data an overlay has, so the administrator attaches it. */
+static void say_disk_is_kept(const struct restore *restore, const Wire__Disk *disk)
+{
+	_cleanup_(freep) char *overlay =
+		domain_disk_is_written(disk) && domain_disk_has_path(disk)
+			? newest_overlay(disk->source) : NULL;
+
+	if (overlay)
+		ctl_say("Warning: the restore point has no copy of %s, and its image %s has a "
+			"newer overlay, such as one left by a snapshot, so the VM cannot start "
+			"yet. To use the data in that overlay, make %s the disk's file, with the "
+			"format qcow2 (clusterctl vm edit %s)",
+			disk->target, disk->source, overlay, restore->import.name);
+	else
+		ctl_say("%s: %s is used in its current state, because the restore point has no "
+			"copy of it", disk->target, disk->source);
+}
+
 static void settle_other_disk(const struct restore *restore, struct foreign *foreign,
 			      const Wire__Disk *disk)
 {
@@ -114,9 +145,7 @@ static void settle_other_disk(const struct restore *restore, struct foreign *for
 		ctl_say("- %s (%s) is left out: %s", disk->source, disk->target, why);
 		domain_import_drop_disk(foreign, disk->target);
 	} else if (*disk->source) {
-		ctl_say("%s: %s is used in its current state, because the restore point has no "
-			"copy of it", disk->target,
-			disk->source);
+		say_disk_is_kept(restore, disk);
 	}
 }
 
