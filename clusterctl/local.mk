@@ -41,6 +41,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/content/deadline.h \
 	%D%/content/download.c \
 	%D%/content/download.h \
+	%D%/content/headers.c \
+	%D%/content/headers.h \
 	%D%/content/listing.c \
 	%D%/content/listing.h \
 	%D%/content/receive.c \
@@ -515,6 +517,7 @@ unit_tests += \
 	tests/unit/clusterctl/vm/test_cloud_config \
 	tests/unit/clusterctl/cmd/test_vm_backup \
 	tests/unit/clusterctl/cmd/test_replica \
+	tests/unit/clusterctl/content/test_removal \
 	tests/unit/clusterctl/cmd/test_vm_edit \
 	tests/unit/clusterctl/cmd/test_vm_hardware \
 	tests/unit/clusterctl/test_run_each \

@@ -15,6 +15,8 @@
 #include "base/argv.h"
 #include "base/mem.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/content/deadline.h"
+#include "clusterctl/content/removal.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
@@ -181,63 +183,21 @@ static void take_snapshot_files(struct removal *removal, const json_t *vm)
 	}
 }
 
-static bool essence_uses_path(const json_t *essence, const char *path)
-{
-	const json_t *disk;
-	size_t i;
-
-	json_array_foreach (json_object_get(essence, "disks"), i, disk)
-		if (field_is(disk, "source", path) ||
-		    field_lists(json_object_get(disk, "chain"), path))
-			return true;
-	return false;
-}
-
-/* A path to be removed that this VM needs, too; NULL: none. */
-static const char *find_used(const struct removal *removal, const json_t *vm)
-{
-	const struct argv *const lists[] = { &removal->files, &removal->devices };
-
-	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
-		for (size_t n = 0; n < lists[i]->count; n++)
-			if (essence_uses_path(json_object_get(vm, "essence"), lists[i]->items[n]) ||
-			    essence_uses_path(json_object_get(vm, "live"), lists[i]->items[n]))
-				return lists[i]->items[n];
-	return NULL;
-}
-
 /* Another VM may have been made on top of them. */
-static bool are_unused(struct ctl *ctl, const struct removal *removal, struct ctl_error *ret_error)
+static bool are_unneeded(struct ctl *ctl, const struct removal *removal,
+			 struct ctl_error *ret_error)
 {
-	json_t *vms = NULL, *vm;
-	bool ok = ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error);
-	size_t i;
+	_cleanup_(argv_free) struct argv paths = { 0 };
+	bool ok;
 
-	json_array_foreach (vms, i, vm) {
-		const char *name = field_text(vm, "name"), *used;
-		json_t *whole = NULL;
-
-		if (!ok || strcmp(name, removal->name) == 0)
-			continue;
-		ok = ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", name), &whole,
-				    ret_error);
-		used = ok ? find_used(removal, whole) : NULL;
-		if (used) {
-			*ret_error = ctl_error_make(EXIT_FAILED, "wrong-state",
-						    "%s also uses %s, so nothing was removed", name,
-						    used);
-			ok = false;
-		} else if (ok && field_true(whole, "essence_left_out")) {
-			*ret_error = ctl_error_make(
-				EXIT_FAILED, "limit",
-				"%s has too many disks and snapshots to check whether it also uses "
-				"the files to be deleted, so nothing was removed. Remove snapshots "
-				"of %s, or omit --with-disks", name, name);
-			ok = false;
-		}
-		json_decref(whole);
-	}
-	json_decref(vms);
+	for (size_t i = 0; i < removal->devices.count; i++)
+		argv_add(&paths, removal->devices.items[i]);
+	for (size_t i = 0; i < removal->files.count; i++)
+		argv_add(&paths, removal->files.items[i]);
+	content_deadline_begin(ctl);
+	ok = content_are_unneeded(ctl, removal->volumes, &paths, removal->name,
+				  cli_has(ctl->call, "plan"), ret_error);
+	content_deadline_end();
 	return ok;
 }
 
@@ -262,7 +222,7 @@ static bool removal_collect(struct ctl *ctl, const char *name, struct removal *r
 		if (ok && (!field_true(disk, "cdrom") ||
 			   boot_medium_is_seed(field_text(disk, "source"))))
 			removal_add_disk(removal, field_text(disk, "source"));
-	ok = ok && take_nvram(ctl, removal, ret_error) && are_unused(ctl, removal, ret_error);
+	ok = ok && take_nvram(ctl, removal, ret_error);
 	json_decref(vm);
 	return ok;
 }
@@ -316,8 +276,12 @@ static int remove_files(struct ctl *ctl, const struct removal *removal)
 		const char *path = removal->files.items[i];
 		_cleanup_(freep) char *place =
 			mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+		_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 
-		if (unlink(path) == 0) {
+		if (!content_is_closed(path, &error)) {
+			ctl_say("%s", error.text);
+			exit = EXIT_FAILED;
+		} else if (unlink(path) == 0) {
 			ctl_say("%s is removed", path);
 		} else if (errno != ENOENT) {
 			ctl_say("%s stays: %s", path, strerror(errno));
@@ -394,7 +358,7 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 		return ctl_fail(ctl, &error);
 	}
 	if (!removal_collect(ctl, cli_word(call, 0), &removal, &error) ||
-	    !are_here(&removal, &error))
+	    !are_here(&removal, &error) || !are_unneeded(ctl, &removal, &error))
 		return ctl_fail(ctl, &error);
 	exit = remove_vm(ctl, call, true);
 	if (exit != EXIT_OK)

@@ -17,6 +17,8 @@
 #include "clusterctl/report/show.h"
 #include "clusterctl/vm/new_disk.h"
 
+enum { DOUBTS_SHOWN = 5 };
+
 static void row_of_file(struct table *table, const json_t *file, void *context)
 {
 	_cleanup_(freep) char *users = show_texts(json_object_get(file, "used_by"));
@@ -28,6 +30,8 @@ static void row_of_file(struct table *table, const json_t *file, void *context)
 	table_cell(table, show_time(time, field_number(file, "modified_ms")));
 	if (field_true(file, "orphan"))
 		table_cell_toned(table, TABLE_WARN, "no VM (orphan)");
+	else if (*field_text(file, "doubt"))
+		table_cell(table, "unknown");
 	else
 		table_cell(table, users);
 }
@@ -41,6 +45,23 @@ static int show_files(struct ctl *ctl, json_t *files, const char *empty)
 	return show_records(ctl, &(struct show_list){ .columns = columns, .right = 1 << 2,
 						      .row = row_of_file, .empty = empty,
 						      .undated = true }, files);
+}
+
+static void say_doubts(const struct content_users *users, const json_t *files)
+{
+	const json_t *item;
+	bool has_any = false;
+	size_t i;
+
+	json_array_foreach(files, i, item)
+		if (field_lists(users->doubts, field_text(item, "doubt")))
+			has_any = true;
+		else if (*field_text(item, "doubt"))
+			ctl_say("Warning: %s", field_text(item, "doubt"));
+	json_array_foreach(has_any ? users->doubts : NULL, i, item)
+		if (i < DOUBTS_SHOWN)
+			ctl_say("Warning: it is not known which disks are orphans, because %s",
+				json_string_value(item));
 }
 
 /* Appends the files of one volume, or for NULL of all that this node has. */
@@ -71,6 +92,7 @@ static bool gather_files(struct ctl *ctl, const char *name, json_t *files, bool 
 		else
 			ctl_say("Warning: %s", error.text);
 	}
+	say_doubts(&users, files);
 	return true;
 }
 
@@ -144,8 +166,8 @@ int cmd_image_remove(struct ctl *ctl, const struct cli_call *call)
 	    (asks && !remove_in_time(ctl, volumes, path, true, &error)))
 		return ctl_fail(ctl, &error);
 	if (asks)
-		ctl_say("No VM of this cluster uses %s, but it may be the only copy of its data.",
-			path);
+		ctl_say("No VM of this cluster %s %s, but it may be the only copy of its data.",
+			cli_has(call, CONTENT_ASSUME_UNUSED) ? "is known to use" : "uses", path);
 	if (asks && !(confirm_can_ask("--yes") && confirm_ask("Delete it?", NULL)))
 		return EXIT_FAILED;
 	if (!remove_in_time(ctl, volumes, path, is_plan, &error))

@@ -434,6 +434,8 @@ static const struct cli_command commands[] = {
 			{ "with-disks", NULL,
 			  "also delete the disks that are stored in the VM's own directory on each "
 			  "volume" },
+			{ "assume-unused", NULL,
+			  "delete them even if an image of another VM cannot be read" },
 			{ "force", NULL, "remove the VM even while it runs; requires managed=no" },
 			ONLY_PLAN,
 			NO_QUESTION,

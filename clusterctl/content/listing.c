@@ -57,15 +57,17 @@ json_t *content_describe(const json_t *volume, const char *file, const struct st
 	_cleanup_(freep) char *path = mem_printf("%s/%s", field_text(volume, "target"), file);
 	json_t *names = users ? content_users_of(users, path) : json_array();
 	const char *kind = content_kind(file);
-	bool is_known = users && field_true(users->status, "current");
+	bool is_unused = users && field_true(users->status, "current") &&
+			 strcmp(kind, "disk") == 0 && !json_array_size(names);
+	_cleanup_(freep) char *doubt = is_unused ? content_users_doubt(users, path) : NULL;
 
-	return json_pack("{s:s++,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:o,s:b}", "id",
+	return json_pack("{s:s++,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:o,s:b,s:s}", "id",
 			 field_text(volume, "name"), ":", file, "volume",
 			 field_text(volume, "name"), "name", strrchr(path, '/') + 1, "path", path,
 			 "kind", kind, "bytes", (json_int_t)st->st_size, "allocated_bytes",
 			 (json_int_t)st->st_blocks * 512, "modified_ms",
 			 (json_int_t)st->st_mtime * 1000, "used_by", names, "orphan",
-			 is_known && strcmp(kind, "disk") == 0 && !json_array_size(names));
+			 is_unused && !doubt, "doubt", doubt ?: "");
 }
 
 static void list_devices(const json_t *volume, const struct content_users *users, json_t *files)

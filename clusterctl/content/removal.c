@@ -8,6 +8,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/content/deadline.h"
 #include "clusterctl/content/listing.h"
@@ -20,15 +21,36 @@
 
 enum { LEVEL_OF_JOBS = 3 };
 
-/* A definition may name a file anywhere, such as in a libvirt pool or on QEMU's command line. */
-static bool is_unnamed_by(struct ctl *ctl, const json_t *vm, const char *path,
-			  struct ctl_error *ret_error)
+/* The files that are to be deleted, and what is known about their users. */
+struct deletion {
+	struct ctl *ctl;
+	const struct argv *paths;
+	struct content_users users;
+};
+
+/* Refuses, unless the administrator has said that no such doubt is to count. */
+static bool passes_doubt(const struct deletion *deletion, const char *code, const char *path,
+			 const char *doubt, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *in_pool = mem_printf("volume=\"%s\"", strrchr(path, '/') + 1);
+	const char *leaving = deletion->users.leaving;
+
+	return cli_has(deletion->ctl->call, CONTENT_ASSUME_UNUSED) ||
+	       CTL_REFUSE(ret_error, code,
+			  "%s cannot be deleted, because it may still be needed: %s. Resolve that "
+			  "and try again. If you are sure that nothing needs the file, run "
+			  "clusterctl %s %s %s--" CONTENT_ASSUME_UNUSED,
+			  path, doubt, leaving ? "vm remove" : "image remove", leaving ?: path,
+			  leaving ? "--with-disks " : "");
+}
+
+/* A definition may name a file anywhere, such as in a libvirt pool or on QEMU's command line. */
+static bool are_unnamed_by(const struct deletion *deletion, const json_t *vm,
+			   struct ctl_error *ret_error)
+{
 	const char *name = field_text(vm, "name");
 	_cleanup_(freep) char *xml = NULL;
 
-	if (!definition_get(ctl, name, &xml, ret_error)) {
+	if (!definition_get(deletion->ctl, name, &xml, ret_error)) {
 		bool is_removed = ret_error->exit == EXIT_NO_SUCH;
 
 		if (is_removed)
@@ -37,70 +59,168 @@ static bool is_unnamed_by(struct ctl *ctl, const json_t *vm, const char *path,
 	}
 	for (char *at = xml; (at = strchr(at, '\''));)
 		*at = '"';
-	return (!strstr(xml, path) && !strstr(xml, in_pool) &&
-		!strstr(field_text(vm, "change"), path)) ||
-	       CTL_REFUSE(ret_error, "wrong-state",
-			  "%s is named in the definition of %s: remove it from there first", path,
-			  name);
+	for (size_t i = 0; i < deletion->paths->count; i++) {
+		const char *path = deletion->paths->items[i];
+		const char *last = strrchr(path, '/') + 1;
+		_cleanup_(freep) char *in_pool = mem_printf("volume=\"%s\"", last);
+		_cleanup_(freep) char *doubt = mem_printf(
+			"the definition of %s names a volume %s of a libvirt pool", name, last);
+
+		if (strstr(xml, path) || strstr(field_text(vm, "change"), path))
+			return CTL_REFUSE(ret_error, "wrong-state",
+					  "%s is named in the definition of %s: remove it from "
+					  "there first", path, name);
+		if (strstr(xml, in_pool) &&
+		    !passes_doubt(deletion, "wrong-state", path, doubt, ret_error))
+			return false;
+	}
+	return true;
 }
 
-/* A caller that passes ret_vms gets the records of all VMs. */
-static bool is_unused(struct ctl *ctl, const json_t *volumes, const char *path, json_t **ret_vms,
-		      struct ctl_error *ret_error)
+static bool has_no_user(const struct content_users *users, const char *path,
+			struct ctl_error *ret_error)
 {
-	_cleanup_(content_users_free) struct content_users users = { volumes };
-	json_auto_t *names = NULL;
+	json_auto_t *names = content_users_of(users, path);
+	const char *first = json_string_value(json_array_get(names, 0));
 
-	if (!content_users_find(&users, ctl, ret_error))
-		return false;
-	if (!field_true(users.status, "current")) {
+	if (!field_true(users->status, "current")) {
 		*ret_error = ctl_error_make(EXIT_NO_QUORUM, "no-quorum", "this node has no quorum, "
 					    "so it cannot know whether a VM uses %s", path);
 		return false;
 	}
-	if (field_number(json_object_get(users.status, "cluster"), "feature_level") <
+	if (users->leaving)
+		return !first || CTL_REFUSE(ret_error, "wrong-state",
+					    "%s also uses %s, so nothing was removed", first, path);
+	if (field_number(json_object_get(users->status, "cluster"), "feature_level") <
 		    LEVEL_OF_JOBS &&
-	    volume_disk_is_for(volume_of_file(volumes, path)))
+	    volume_disk_is_for(volume_of_file(users->volumes, path)))
 		return CTL_REFUSE(ret_error, "wrong-state",
 				  "at this feature level the cluster cannot know whether a restore "
 				  "is writing to %s: run clusterctl cluster upgrade first",
 				  path);
-	names = content_users_of(&users, path);
-	if (json_array_size(names))
+	if (first)
 		return CTL_REFUSE(ret_error, "wrong-state",
-				  "%s is still used by %s%s, so it cannot be deleted", path,
-				  json_string_value(json_array_get(names, 0)),
+				  "%s is still used by %s%s, so it cannot be deleted", path, first,
 				  json_array_size(names) > 1 ? " and others" : "");
-	if (ret_vms)
-		*ret_vms = json_incref(users.vms);
+	return content_is_closed(path, ret_error);
+}
+
+bool content_is_closed(const char *path, struct ctl_error *ret_error)
+{
 	return !present_disk_is_open(path) || CTL_REFUSE(ret_error, "busy",
 							 "%s is open in QEMU, perhaps on another "
 							 "machine, so it cannot be deleted",
 							 path);
 }
 
-/* The disks of a VM that was removed may be added again, with all images below them. */
-static bool is_no_base(const json_t *files, const char *path, struct ctl_error *ret_error)
+/* Finds the users anew. */
+static bool have_no_user(struct deletion *deletion, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *real = realpath(path, NULL);
-	const json_t *file;
-	size_t i;
+	struct content_users *users = &deletion->users;
 
-	json_array_foreach(files, i, file) {
-		_cleanup_(argv_free) struct argv parts = { 0 };
+	content_users_free(users);
+	*users = (struct content_users){ users->volumes, users->leaving };
+	if (!content_users_find(users, deletion->ctl, ret_error))
+		return false;
+	for (size_t i = 0; i < deletion->paths->count; i++)
+		if (!has_no_user(users, deletion->paths->items[i], ret_error))
+			return false;
+	return true;
+}
 
-		if (real && !field_is(file, "path", path))
-			content_parts_of(field_text(file, "path"), &parts);
-		for (size_t p = 0; real && p < parts.count; p++) {
-			_cleanup_(freep) char *part = realpath(parts.items[p], NULL);
+/* The first of the paths that an image could be built on, which an ISO is not; or NULL. */
+static const char *first_image(const struct deletion *deletion)
+{
+	for (size_t i = 0; i < deletion->paths->count; i++)
+		if (strcmp(content_kind(deletion->paths->items[i]), "iso") != 0)
+			return deletion->paths->items[i];
+	return NULL;
+}
 
-			if (part && strcmp(real, part) == 0)
-				return CTL_REFUSE(ret_error, "wrong-state",
-						  "%s is built on %s: delete that image first",
-						  field_text(file, "id"), path);
-		}
+static bool are_beyond_doubt(const struct deletion *deletion, struct ctl_error *ret_error)
+{
+	const char *code = deletion->users.is_cut ? "limit" : "not-ready";
+
+	for (size_t i = 0; i < deletion->paths->count; i++) {
+		const char *path = deletion->paths->items[i];
+		_cleanup_(freep) char *doubt = strcmp(content_kind(path), "iso") != 0
+						       ? content_users_doubt(&deletion->users, path)
+						       : NULL;
+
+		if (doubt && !passes_doubt(deletion, code, path, doubt, ret_error))
+			return false;
 	}
 	return true;
+}
+
+/* The one of the paths that leads to this file; NULL: none does. */
+static const char *deleted_as(const struct deletion *deletion, const char *file)
+{
+	for (size_t i = 0; i < deletion->paths->count; i++)
+		if (content_users_same(&deletion->users, deletion->paths->items[i], file))
+			return deletion->paths->items[i];
+	return NULL;
+}
+
+static bool is_not_built_on(const struct deletion *deletion, const json_t *file,
+			    struct ctl_error *ret_error)
+{
+	const char *path = field_text(file, "path"), *base = NULL;
+	_cleanup_(argv_free) struct argv parts = { 0 };
+
+	/* The chains of VMs are known already, and their raw disks may begin with anything. */
+	if (content_users_know(&deletion->users, path))
+		return true;
+	if (!content_parts_of(path, &parts) && first_image(deletion) &&
+	    text_list_has("disk,image", field_text(file, "kind")) && !deleted_as(deletion, path)) {
+		_cleanup_(freep) char *doubt = mem_printf(
+			"%s cannot be read, and may be built on it", field_text(file, "id"));
+
+		return passes_doubt(deletion, "not-ready", first_image(deletion), doubt, ret_error);
+	}
+	for (size_t i = 0; !base && i < parts.count; i++)
+		base = deleted_as(deletion, parts.items[i]);
+	return !base || deleted_as(deletion, path) ||
+	       CTL_REFUSE(ret_error, "wrong-state", "%s is built on %s: delete that image first",
+			  field_text(file, "id"), base);
+}
+
+/* The disks of a VM that was removed may be added again, with all images below them. */
+static bool are_no_base(const struct deletion *deletion, struct ctl_error *ret_error)
+{
+	const json_t *volume, *file;
+	size_t v, i;
+
+	json_array_foreach(deletion->users.volumes, v, volume) {
+		json_auto_t *files = json_array();
+
+		if (!volume_disk_is_for(volume) && content_users_reach(&deletion->users, volume))
+			content_list(volume, NULL, files);
+		json_array_foreach(files, i, file)
+			if (!is_not_built_on(deletion, file, ret_error))
+				return false;
+	}
+	return true;
+}
+
+bool content_are_unneeded(struct ctl *ctl, const json_t *volumes, const struct argv *paths,
+			  const char *leaving, bool is_plan, struct ctl_error *ret_error)
+{
+	struct deletion deletion = { ctl, paths, { volumes, leaving } };
+	bool ok = !paths->count ||
+		  (have_no_user(&deletion, ret_error) && are_no_base(&deletion, ret_error));
+	const json_t *vm;
+	size_t i;
+
+	json_array_foreach(deletion.users.vms, i, vm)
+		if (ok && !(leaving && field_is(vm, "name", leaving)))
+			ok = are_unnamed_by(&deletion, vm, ret_error);
+	ok = ok && are_beyond_doubt(&deletion, ret_error);
+	/* The checks take seconds in a large cluster, and a VM may have got a file meanwhile. */
+	if (ok && !is_plan && !leaving)
+		ok = have_no_user(&deletion, ret_error) && are_beyond_doubt(&deletion, ret_error);
+	content_users_free(&deletion.users);
+	return ok;
 }
 
 /* Whether the file is a disk in the directory of a VM that no longer exists. */
@@ -134,7 +254,8 @@ bool content_remove(struct ctl *ctl, const json_t *volumes, const char *path, bo
 {
 	const json_t *volume = volume_of_file(volumes, path), *file = NULL, *each;
 	const char *device = volume_disk_name(volumes, path, &volume);
-	json_auto_t *files = json_array(), *vms = NULL;
+	json_auto_t *files = json_array();
+	_cleanup_(argv_free) struct argv paths = { 0 };
 	bool is_whole;
 	size_t i;
 
@@ -152,22 +273,18 @@ bool content_remove(struct ctl *ctl, const json_t *volumes, const char *path, bo
 					    path);
 		return false;
 	}
-	if (!is_whole && !field_is(file, "kind", "iso"))
+	if (!is_whole && !field_is(file, "kind", "iso") &&
+	    !cli_has(ctl->call, CONTENT_ASSUME_UNUSED))
 		return CTL_REFUSE(ret_error, "not-ready",
 				  "not all files of volume %s can be listed, so another image may "
-				  "be built on %s: see clusterctl volume content",
+				  "be built on %s: see clusterctl volume content, and if you are "
+				  "sure that none is, use image remove --" CONTENT_ASSUME_UNUSED,
 				  field_text(volume, "name"), path);
-	if (!is_unused(ctl, volumes, path, &vms, ret_error) ||
-	    (!device && !is_no_base(files, path, ret_error)))
+	argv_add(&paths, path);
+	if (!content_are_unneeded(ctl, volumes, &paths, NULL, is_plan, ret_error))
 		return false;
-	json_array_foreach(vms, i, each)
-		if (!is_unnamed_by(ctl, each, path, ret_error))
-			return false;
 	if (is_plan)
 		return true;
-	/* The checks take seconds in a large cluster, and a VM may have got the file meanwhile. */
-	if (!is_unused(ctl, volumes, path, NULL, ret_error))
-		return false;
 	/* A large file takes long to delete, which must not be reported as a failure to read. */
 	content_deadline_end();
 	if (device)

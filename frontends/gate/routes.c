@@ -3,6 +3,8 @@
 
 #define PLAN { "plan", "boolean", "only show what would happen", AS_OPTION }
 #define WAIT { "wait", "integer", "seconds to wait for the operation to finish" }
+#define ASSUME_UNUSED                                                                              \
+	FLAG("assume_unused", "assume-unused", "delete even what is not known to be unused")
 #define BRIEF { "brief", "boolean", "only the fields that a 'watch' request returns", AS_KEY }
 #define PAGE                                                                                       \
 	{ "limit", "integer", "the maximum number of records; default: all" },                     \
@@ -134,7 +136,8 @@ const struct route gate_routes[] = {
 	  "remove a VM that is off", "Change", .verb = "vm_remove", .command = "vm remove --yes",
 	  .params = named,
 	  .query = FIELDS(PLAN, WAIT, FLAG("disks", "with-disks",
-					   "also delete the disks in the VM's own directories")) },
+					   "also delete the disks in the VM's own directories"),
+			  ASSUME_UNUSED) },
 	{ "GET", "/v1/vms/{name}/spec", "getVmSpec", gate_serve_spec,
 	  "a VM's spec and status; the ETag identifies the spec", "TypedVm", .command = "vm spec",
 	  .params = named },
@@ -267,7 +270,7 @@ const struct route gate_routes[] = {
 	{ "DELETE", "/v1/images/{id}", "deleteImage", gate_serve_run,
 	  "delete an unused image, or an orphan of a volume's content", "Change",
 	  .command = "image remove --yes", .params = FIELDS(WORD("id", "VOLUME:FILE")),
-	  .query = planned },
+	  .query = FIELDS(PLAN, ASSUME_UNUSED) },
 
 	/* ---- fence devices ---- */
 	{ "GET", "/v1/fence-devices", "listFenceDevices", gate_serve_list,

@@ -80,6 +80,7 @@ static const struct shape {
 		ALWAYS("bytes", "integer", "its size"),
 		ALWAYS("allocated_bytes", "integer", "the space that it takes"),
 		ALWAYS("orphan", "boolean", "it is a disk that no VM uses"),
+		ALWAYS("doubt", "string", "why a disk without a known user is no orphan, or empty"),
 		ALWAYS("modified_ms", "integer", "when it was last written"),
 		ALWAYS("used_by", "string[]", "the VMs that use it")) },
 	{ "NewImage", FIELDS(

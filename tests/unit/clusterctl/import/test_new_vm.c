@@ -24,6 +24,10 @@
 /* The VM's directory exists, and no VM uses it. */
 #define NO_USER { ASK("vms"), { OK("[]") } }
 
+#define NO_JOBS { ASK("jobs"), { OK("[]") } }
+#define QUORUM { ASK("status"), { OK("{\"current\":true}") } }
+#define PLAIN_XML { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } }
+
 static char *volume, *volumes;
 
 static void set_up(void)
@@ -226,10 +230,9 @@ static void test_removed(void)
 			       .script = { { ASK("vm"), { NULL } },
 					   { ASK("volumes"), { NULL } },
 					   { ASK("dumpxml"), { NULL } },
-					   { ASK("vms"),
-					     { OK("[{\"name\":\"shop\"},"
-						  "{\"name\":\"web2\"}]") } },
-					   { ASK("vm"), { NULL } } } };
+					   NO_JOBS,
+					   { ASK("vms"), { NULL } },
+					   QUORUM } };
 
 	set_up();
 	if (!has_tools())
@@ -239,9 +242,9 @@ static void test_removed(void)
 		"[{\"target\":\"vda\",\"source\":\"%s/shop/vda.raw\"},{\"target\":\"vdb\","
 		"\"source\":\"%s/else.raw\"}]}}}",
 		volume, volume);
-	other = mem_printf("\"last\":true,\"ok\":true,\"data\":{\"name\":\"web2\",\"essence\":{"
-			   "\"disks\":[{\"source\":\"/y\",\"chain\":[\"%s/shop/vda.raw\"]}]}}}",
-			   volume);
+	other = mem_printf("\"last\":true,\"ok\":true,\"data\":[{\"name\":\"web2\",\"essence\":{"
+			   "\"disks\":[{\"source\":\"/dev/y\","
+			   "\"chain\":[\"%s/shop/vda.raw\"]}]}}]}", volume);
 	dump = mem_printf("\"last\":true,\"ok\":true,\"data\":{\"xml\":\"<domain/>\"}}");
 	write_file("else.raw");
 	scene.script[0].replies[0] = vm;
@@ -252,8 +255,9 @@ static void test_removed(void)
 	CU_ASSERT_TRUE(exists("shop/vda.raw"));
 	scene.exit = 0;
 	scene.err = "else.raw is kept";
-	scene.script[4].replies[0] = OK("{\"name\":\"web2\"}");
-	scene.script[5] = (struct exchange){ "{\"do\":\"command\",\"command\":{\"vm_remove\":{"
+	scene.script[4].replies[0] = OK("[{\"name\":\"shop\"},{\"name\":\"web2\"}]");
+	scene.script[6] = (struct exchange)PLAIN_XML;
+	scene.script[7] = (struct exchange){ "{\"do\":\"command\",\"command\":{\"vm_remove\":{"
 					     "\"name\":\"shop\",\"with_disks\":true}}}",
 					     { OK("{\"op\":0,\"text\":\"\"}") } };
 	fake_daemon_play(&scene);
@@ -273,7 +277,7 @@ static void test_nvram(void)
 		.script = { { ASK("vm"), { OK("{\"name\":\"solo\"}") } },
 			    { ASK("volumes"), { NULL } },
 			    { ASK("dumpxml"), { NULL } },
-			    { ASK("vms"), { OK("[{\"name\":\"solo\"}]") } },
+			    NO_JOBS, { ASK("vms"), { OK("[{\"name\":\"solo\"}]") } }, QUORUM,
 			    { "{\"do\":\"command\",\"command\":{\"vm_remove\":{}}}",
 			      { OK("{\"op\":0,\"text\":\"\"}") } } },
 	};
@@ -356,7 +360,7 @@ static void test_device(void)
 		  .err = "/clusterstorage/fast/db/vda.raw is being removed",
 		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
 			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
-			      { ASK("vms"), { OK("[{\"name\":\"db\"}]") } },
+			      NO_JOBS, { ASK("vms"), { OK("[{\"name\":\"db\"}]") } }, QUORUM,
 			      { "{\"do\":\"command\",\"command\":{\"vm_remove\":{}}}",
 				{ OK("{\"op\":0,\"text\":\"\"}") } },
 			      SETS("drop", "db/vda.raw") } },
@@ -365,18 +369,20 @@ static void test_device(void)
 		  .err = "web2 also uses /clusterstorage/fast/db/vda.raw, so nothing was removed",
 		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
 			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
-			      { ASK("vms"), { OK("[{\"name\":\"db\"},{\"name\":\"web2\"}]") } },
-			      { ASK("vm"),
-				{ OK("{\"name\":\"web2\",\"essence\":{\"disks\":[{\"source\":"
-				     "\"/y\",\"chain\":[\"/clusterstorage/fast/db/vda.raw\"]}]"
-				     "}}") } } } },
+			      NO_JOBS,
+			      { ASK("vms"),
+				{ OK("[{\"name\":\"web2\",\"essence\":{\"disks\":[{\"source\":"
+				     "\"/dev/y\",\"chain\":[\"/clusterstorage/fast/db/vda.raw\"]"
+				     "}]}}]") } }, QUORUM } },
 		{ .line = "vm remove db --with-disks",
 		  .exit = 1,
 		  .err = "web2 has too many disks and snapshots to check",
 		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
 			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
-			      { ASK("vms"), { OK("[{\"name\":\"db\"},{\"name\":\"web2\"}]") } },
-			      { ASK("vm"), { OK("{\"essence_left_out\":true}") } } } },
+			      NO_JOBS,
+			      { ASK("vms"),
+				{ OK("[{\"name\":\"web2\",\"essence_left_out\":true}]") } },
+			      QUORUM, PLAIN_XML } },
 		{ .line = "vm add web1 --disk fast:10M --firmware uefi",
 		  .exit = 1,
 		  .err = "UEFI keeps its variables in a file, but no volume can hold files",
