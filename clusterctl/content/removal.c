@@ -18,6 +18,7 @@
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/device/changes_file.h"
 #include "file/file.h"
+#include "image/overlay.h"
 
 enum { LEVEL_OF_JOBS = 3 };
 
@@ -162,6 +163,15 @@ static const char *deleted_as(const struct deletion *deletion, const char *file)
 	return NULL;
 }
 
+/* A merge by other tools leaves such a file beside a disk, and it must not keep the VM's disks. */
+static bool is_left_of_merge(const struct deletion *deletion, const char *path, const char *base)
+{
+	_cleanup_(freep) char *one = file_path_above(path), *other = file_path_above(base);
+
+	return deletion->users.leaving && strcmp(one, other) == 0 &&
+	       overlay_is_outdated(path, base);
+}
+
 static bool is_not_built_on(const struct deletion *deletion, const json_t *file,
 			    struct ctl_error *ret_error)
 {
@@ -180,7 +190,7 @@ static bool is_not_built_on(const struct deletion *deletion, const json_t *file,
 	}
 	for (size_t i = 0; !base && i < parts.count; i++)
 		base = deleted_as(deletion, parts.items[i]);
-	return !base || deleted_as(deletion, path) ||
+	return !base || deleted_as(deletion, path) || is_left_of_merge(deletion, path, base) ||
 	       CTL_REFUSE(ret_error, "wrong-state", "%s is built on %s: delete that image first",
 			  field_text(file, "id"), base);
 }

@@ -104,3 +104,10 @@ char *overlay_find(const char *image)
 
 	return real && strcmp(real, image) != 0 ? find_beside(real) : found;
 }
+
+bool overlay_is_outdated(const char *overlay, const char *below)
+{
+	struct stat upper, lower;
+
+	return stat(overlay, &upper) == 0 && stat(below, &lower) == 0 && is_younger(&lower, &upper);
+}

@@ -22,4 +22,7 @@ bool overlay_names(const char *image, const char *below);
  */
 char *overlay_find(const char *image);
 
+/* Whether the image below was written after the one that is built on it, as a merge does. */
+bool overlay_is_outdated(const char *overlay, const char *below);
+
 #endif

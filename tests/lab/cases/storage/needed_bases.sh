@@ -75,9 +75,11 @@ mkdir "$scratch/second"
 done_ ctl volume add second "dir:$scratch/second" --declared-shared
 image n1 "$scratch/second/kept.qcow2" file:/clusterstorage/maker/vda.qcow2
 refused 1 'second:kept.qcow2 is built on' ctl_on n1 vm remove maker --with-disks --yes
-rm "$scratch/second/kept.qcow2"
+mv "$scratch/second/kept.qcow2" "$shared/maker/"
+refused 1 'shared:maker/kept.qcow2 is built on' ctl_on n1 vm remove maker --with-disks --yes
+touch -d yesterday "$shared/maker/kept.qcow2"
 done_ ctl_on n1 vm remove maker --with-disks --yes
-[[ ! -e $shared/maker ]] || fail "the disk of maker is still there"
+equal "what is left of maker" kept.qcow2 "$(ls "$shared/maker")"
 
 note "nobody can read the header"
 truncate -s 1M "$shared/leaver/vda.raw"
