@@ -98,6 +98,9 @@ class Storage(ResourceTest):
         self.assertIn(f"{used['path']} would be removed", plan["said"])
         orphan, = self.expect(200, "GET /v1/volumes/data/content?orphan=1")["files"]
         self.expect(409, f"DELETE /v1/images/{used['id']}")
+        self.expect(409, f"DELETE /v1/images/{used['id']}?assume_unused=1")
+        self.expect(200, f"DELETE /v1/images/{orphan['id']}?assume_unused=1&plan=1")
+        self.expect(200, "DELETE /v1/vms/a?disks=1&assume_unused=1&plan=1")
         self.delete(f"/v1/images/{orphan['id']}")
 
     def test_a_path_selects_nothing(self) -> None:
