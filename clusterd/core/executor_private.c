@@ -31,6 +31,7 @@ void exec_free(void *value)
 	free(local->upkeep.clock_failure);
 	wire_free(local->carry.measured);
 	wire_free(local->way_on.emptied);
+	free(local->destination.given_up);
 	for (unsigned slot = 0; slot < SLOTS; slot++) {
 		free(local->done[slot].text);
 		free(local->done[slot].chain);

@@ -99,6 +99,14 @@ struct local_postcopy {
 	bool has_run;			/* at the destination */
 };
 
+/* Whether the destination of a migration from here can still take the VM (exec_destination.c). */
+struct local_destination {
+	uint64_t generation;		/* that the rest is about */
+	uint64_t looked_ms;
+	uint64_t unfit_ms;		/* since when it cannot; 0: it can */
+	char *given_up;			/* why the migration is to end; NULL: it goes on */
+};
+
 /* Whether a guest here could run again (clusterd/core/vm/exec_way_on.c). */
 struct local_way_on {
 	uint64_t answer_ms, epoch;	/* of the last check that was broadcast */
@@ -145,6 +153,7 @@ struct local_vm {
 	struct local_upkeep upkeep;
 	struct local_carry carry;
 	struct local_postcopy postcopy;
+	struct local_destination destination;
 	struct local_way_on way_on;
 	uint64_t snapshot_tag, snapshot_epoch, snapshot_ms;	/* the step reported last */
 

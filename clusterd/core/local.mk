@@ -255,6 +255,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/disk_pause.h \
 	%D%/vm/drain.c \
 	%D%/vm/drain.h \
+	%D%/vm/exec_destination.c \
 	%D%/vm/exec_hotplug.c \
 	%D%/vm/exec_way_on.c \
 	%D%/vm/exec_inventory.c \
@@ -370,6 +371,8 @@ unit_tests += tests/unit/clusterd/core/test_old_cluster
 tests_unit_clusterd_core_test_old_cluster_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_life
 tests_unit_clusterd_core_vm_test_life_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_exec_destination
+tests_unit_clusterd_core_vm_test_exec_destination_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_handover
 unit_tests += tests/unit/clusterd/core/vm/test_postcopy
 tests_unit_clusterd_core_vm_test_handover_LDADD = tests/trace/libtrace.a $(LDADD)

@@ -80,6 +80,7 @@ struct host {
 	const char *complaint;	/* of its volume, which works */
 	uint64_t pulse; /* nodes whose heartbeats move there */
 	bool is_stalled;
+	bool holds_saves;
 };
 
 struct host *host_new(void *world, unsigned node)
@@ -158,6 +159,11 @@ void host_copy_slowly(struct host *host, bool yes)
 void host_stall_agent(struct host *host, bool yes)
 {
 	host->is_stalled = yes;
+}
+
+void host_hold_saves(struct host *host, bool yes)
+{
+	host->holds_saves = yes;
 }
 
 void host_unready(struct host *host, const char *name)
@@ -864,6 +870,9 @@ static void do_cancel(struct host *host, struct waiting *waiting)
 	for (size_t i = 0; i < ASKS; i++) {
 		struct waiting *other = &host->asks[i];
 
+		if (other->id && other->request->body_case == WIRE__AGENT_REQUEST__BODY_SAVE &&
+		    other->request->domain->vm == waiting->request->domain->vm && host->holds_saves)
+			answer(host, other, CODE(CANCELLED), "cancelled");
 		if (other->id && other->request->body_case == WIRE__AGENT_REQUEST__BODY_MIGRATE &&
 		    other->request->domain->vm == waiting->request->domain->vm && other->step < 2) {
 			struct host *to = destination(host, other->request->migrate->data_uri);
@@ -1508,6 +1517,8 @@ static bool can_act(struct host *host, const struct waiting *waiting)
 		return false;
 	if (!host->agent || host->closed)
 		return can_act_closed(host, waiting);
+	if (waiting->request->body_case == WIRE__AGENT_REQUEST__BODY_SAVE)
+		return !host->holds_saves;
 	if (waiting->request->body_case != WIRE__AGENT_REQUEST__BODY_MIGRATE || waiting->step < 1)
 		return true;
 	if (waiting->step == 1)

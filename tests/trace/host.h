@@ -83,6 +83,8 @@ void host_pause_strangers(struct host *host, const char *reason);
 void host_fill(struct host *host, uint64_t vm, bool yes);
 /* Its requests wait, and are carried out when that is over. */
 void host_stall_agent(struct host *host, bool yes);
+/* A save gets no answer until that is over, or until it is cancelled. */
+void host_hold_saves(struct host *host, bool yes);
 /* libvirt has the domain in that state from now on, and sends no event. */
 void host_set_domain(struct host *host, uint64_t vm, Wire__DomainNews__State state,
 		     const char *reason, bool has_job);

@@ -514,6 +514,14 @@ static void stays_without_abort(struct apply *apply, Wire__Vm *vm, const char *w
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
 }
 
+/* Such a node may take days to report that its copy is gone, and the result is known already. */
+static bool destination_is_silent(const struct apply *apply, const Wire__Vm *vm)
+{
+	const Wire__Node *to = state_node(apply->state, vm->to);
+
+	return to && (to->state != WIRE__NODE__STATE__UP || !to->facts || !to->facts->agent_ok);
+}
+
 static bool on_move_failed(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
@@ -527,6 +535,11 @@ static bool on_move_failed(struct apply *apply, const struct report *report)
 	if (!goes_on_by_postcopy(apply, vm, report->r) && !goes_on_by_file(apply, vm, report->r))
 		move_ended(apply, vm, "live", report->r->text);
 	record_text(&vm->detail, vm->cancel ? MSG_VM_NOT_MIGRATED : report->r->text);
+	if (apply_has(apply, FEATURE_FOURTH) && !vm->queued && destination_is_silent(apply, vm))
+		apply_vm_op_end(apply, vm,
+				vm->cancel ? WIRE__OPERATION__OUTCOME__CANCELLED
+					   : WIRE__OPERATION__OUTCOME__FAILED,
+				vm->detail);
 	apply_vm_move_to(apply, vm, VM_PHASE_ABORTING);
 	return true;
 }

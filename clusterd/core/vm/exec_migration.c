@@ -31,6 +31,18 @@ static Wire__VmReport__Cause shutdown_or(const struct vm_context *context,
 		       : other;
 }
 
+/* At the source, after exec_destination_check(): the copy or the save is to be cancelled. */
+static bool is_called_off(const struct vm_context *context)
+{
+	return context->vm->cancel || context->local->destination.given_up;
+}
+
+/* The agent knows only that it was told to cancel, and not why. */
+static const char *given_up_or(const struct vm_context *context, const char *other)
+{
+	return context->local->destination.given_up ?: other;
+}
+
 /* ------------------------------------------------------------------ live migration */
 
 /*
@@ -41,7 +53,7 @@ static bool move_again(struct vm_context *context, const struct exec_done *done)
 {
 	const struct local_vm *local = context->local;
 
-	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || context->vm->cancel ||
+	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || is_called_off(context) ||
 	    context->vm->drop || !domain_is(context, STATE(RUNNING)) || local->moves >= MOVES_MAX ||
 	    done->at_ms >= local->moved_ms + MOVE_BEGINS_MS)
 		return false;
@@ -82,7 +94,7 @@ static void source_gone(struct vm_context *context, const struct exec_done *done
 /* True: the agent has only made way for the move or save, and is to be asked again. */
 static bool tell_backup_ended(struct vm_context *context, const struct exec_done *done)
 {
-	if (!done || done->code != WIRE__AGENT_REPLY__CODE__BACKUP_ENDED || context->vm->cancel)
+	if (!done || done->code != WIRE__AGENT_REPLY__CODE__BACKUP_ENDED || is_called_off(context))
 		return false;
 	if (feature_level(context->core->state) >= FEATURE_BACKUPS)
 		exec_report(context, SAYS(BACKUP_ENDED), CAUSE(UNKNOWN), "");
@@ -153,7 +165,8 @@ static void copying_source(struct vm_context *context)
 {
 	const struct exec_done *done = exec_done(context, ASK_MIGRATE);
 
-	if (context->vm->cancel && exec_busy(context, SLOT_MAIN))
+	exec_destination_check(context);
+	if (is_called_off(context) && exec_busy(context, SLOT_MAIN))
 		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	if (exec_busy(context, SLOT_MAIN))
 		return;
@@ -174,18 +187,18 @@ static void copying_source(struct vm_context *context)
 		return;
 	}
 	/* libvirt's job outlives the agent's call, and can still succeed. */
-	if ((done || context->vm->cancel || context->vm->drop) &&
+	if ((done || is_called_off(context) || context->vm->drop) &&
 	    !(may_have_job(context, done) && waits_for_result(context, RESULT_GRACE_MS))) {
 		exec_report(context, SAYS(MOVE_FAILED),
 			    done && done->code == WIRE__AGENT_REPLY__CODE__HOPELESS
 				    ? CAUSE(HOPELESS)
 				    : CAUSE(UNKNOWN),
-			    move_failure_text(context, done));
+			    given_up_or(context, move_failure_text(context, done)));
 		return;
 	}
 	if (may_have_job(context, done))
 		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
-	else if (exec_carry_is_ready(context))
+	else if (exec_carry_is_ready(context) && !context->local->destination.unfit_ms)
 		exec_ask_migrate(context);
 }
 
@@ -402,7 +415,8 @@ static void save_over(struct vm_context *context, const struct exec_done *done)
 		exec_report_absent(context, shutdown_or(context, CAUSE(CRASHED)),
 				   result_text(context, done));
 	else
-		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN), result_text(context, done));
+		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN),
+			    given_up_or(context, result_text(context, done)));
 }
 
 /*
@@ -445,7 +459,8 @@ static void end_save(struct vm_context *context, const struct exec_done *done)
 		exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 	else if (domain_is(context, STATE(RUNNING)) || domain_is(context, STATE(PAUSED)))
 		exec_report(context, SAYS(SAVE_FAILED), CAUSE(UNKNOWN),
-			    done->text && *done->text ? done->text : MSG_VM_SAVE_TIMEOUT);
+			    given_up_or(context, done->text && *done->text ? done->text
+									   : MSG_VM_SAVE_TIMEOUT));
 	else if (exec_is_absent(context) && !exec_too_soon(context, ASK_SAVE))
 		exec_ask_save(context);
 }
@@ -458,8 +473,9 @@ void exec_phase_saving(struct vm_context *context)
 		exec_remove_copy(context);
 		return;
 	}
+	exec_destination_check(context);
 	if (exec_busy(context, SLOT_MAIN)) {
-		if (context->vm->cancel)
+		if (is_called_off(context))
 			exec_ask_once(context, SLOT_SIDE, ASK_CANCEL);
 		return;
 	}

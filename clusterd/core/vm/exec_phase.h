@@ -51,6 +51,9 @@ void exec_remove_copy(struct vm_context *context);
 /* False: the VM has to wait for its leases, or their failure has been reported. */
 bool exec_has_leases(struct vm_context *context);
 
+/* Brings local->destination up to date, at the source of a migration that can be cancelled. */
+void exec_destination_check(struct vm_context *context);
+
 void exec_phase_copying(struct vm_context *context);
 void exec_phase_go(struct vm_context *context);
 void exec_phase_resuming(struct vm_context *context);

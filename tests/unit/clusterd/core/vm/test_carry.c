@@ -8,6 +8,8 @@
 #include "clusterd/core/state/feature.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
+#include "messages/stuck.h"
+#include "messages/vm.h"
 #include "tests/trace/copies.h"
 #include "tests/trace/world.h"
 #include "tests/trace/world_private.h"
@@ -152,6 +154,27 @@ static void test_deaths(void)
 	CU_ASSERT(runs > 200 / stride);
 }
 
+static void test_destination_leaves(void)
+{
+	struct world *world = world_with_local_disk(FEATURE_CARRY);
+
+	world_copy_slowly(world, true);
+	carry_to(world, 3);
+	world_settle(world, REST_MS);
+	CU_ASSERT_EQUAL(world_vm(world, VM)->phase, WIRE__VM__PHASE__COPYING);
+	world_stop_daemon(world, 3);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_STUCK_DESTINATION_LEFT, "node=n3"), 1);
+	world_copy_slowly(world, false);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(world_runs(world, VM), 2);
+	world_start_daemon(world, 3);
+	world_settle(world, REST_MS);
+	CU_ASSERT(world_has(world, VM, 2));
+	check_one_copy(world);
+	world_free(world);
+}
+
 /* The way back waits until the stale copy there is deleted. */
 static void test_at_once_back(void)
 {
@@ -195,9 +218,18 @@ static void test_silent_destination(void)
 	struct world *world = world_with_local_disk(FEATURE_CARRY);
 
 	carry_to(world, 3);
-	world_stop_agent(world, 3);
+	host_stall_agent(world->machines[3].host, true);
 	world_settle(world, 200000);
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_CARRY_NO_ANSWER), 1);
+	host_stall_agent(world->machines[3].host, false);
+	world_settle(world, REST_MS);
+	check_one_copy(world);
+
+	/* One that is known to lack libvirt is not waited for. */
+	carry_to(world, 3);
+	world_stop_agent(world, 3);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_MIGRATION_FAILED, MSG_PLACE_NO_LIBVIRT), 1);
 	world_start_agent(world, 3);
 	world_settle(world, REST_MS);
 	CU_ASSERT(world_has(world, VM, 2));
@@ -336,6 +368,7 @@ static void test_refusals(void)
 UNIT_MAIN("clusterd/core/vm/carry", { "deaths", test_deaths },
 	  { "at once back", test_at_once_back }, { "plan", test_plan },
 	  { "silent destination", test_silent_destination },
+	  { "destination leaves", test_destination_leaves },
 	  { "waits for its turn", test_waits_for_turn },
 	  { "unmanaged keeps both", test_unmanaged_keeps_both },
 	  { "a third node", test_third_node }, { "good node removed", test_good_node_removed },

@@ -117,6 +117,19 @@ static void test_daemon_or_agent_dies(void)
 		}
 }
 
+/* Unlike any other migration, it is not given up, because the guest runs there already. */
+static void test_destination_stays_away(void)
+{
+	struct world *world = switched();
+
+	world_stop_daemon(world, 2);
+	world_settle(world, 30000);
+	TRACE_EXPECT(world, "n2: daemon ends: left cleanly\n");
+	world_start_daemon(world, 2);
+	world_copy_slowly(world, false);
+	expect_end(world, false);
+}
+
 static void test_qemu_or_node_dies(void)
 {
 	for (unsigned node = 1; node <= 2; node++) {
@@ -229,6 +242,7 @@ static void test_last_page_unseen(void)
 UNIT_MAIN("clusterd/core/vm/postcopy",
 	  { "only if needed and allowed", test_only_if_needed_and_allowed },
 	  { "never left", test_never_left }, { "daemon or agent dies", test_daemon_or_agent_dies },
+	  { "the destination's daemon stays away", test_destination_stays_away },
 	  { "qemu or node dies", test_qemu_or_node_dies },
 	  { "destination dies before the switch", test_destination_dies_before_the_switch },
 	  { "source dies after the last page", test_source_dies_after_the_last_page },
