@@ -27,13 +27,14 @@ static void say_accepted(const json_t *verdict, const struct change *change)
 	ctl_say("%s", *field_text(verdict, "text") ? field_text(verdict, "text") : done);
 }
 
-static void say_begun(const json_t *verdict)
+static void say_begun(const json_t *verdict, const struct change *change)
 {
 	json_int_t op = field_number(verdict, "op");
 
 	if (*field_text(verdict, "text"))
 		ctl_say("%s", field_text(verdict, "text"));
-	ctl_say("operation %" JSON_INTEGER_FORMAT " has started; not waiting for it", op);
+	ctl_say("operation %" JSON_INTEGER_FORMAT " %s; not waiting for it", op,
+		change->cancels ? "was asked to stop" : "has started");
 }
 
 static const char *how_it_ended(const char *outcome)
@@ -211,7 +212,7 @@ int change_finish(struct ctl *ctl, json_t *verdict, const struct change *change)
 	else if (operation)
 		say_ended(ctl, operation, change);
 	else if (op)
-		say_begun(verdict);
+		say_begun(verdict, change);
 	else
 		say_accepted(verdict, change);
 	json_decref(causes);

@@ -25,6 +25,7 @@
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/start_queue.h"
+#include "clusterd/core/vm/stuck_move.h"
 #include "fence/lease.h"
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
@@ -426,6 +427,59 @@ static const Wire__Node *silent_owner(const struct view_source *source, const Wi
 	return owner;
 }
 
+static const Wire__Node *node_without_daemon(const struct view_source *source, uint32_t id)
+{
+	const Wire__Node *node = state_node(source->state, id);
+
+	return node && (node->state == WIRE__NODE__STATE__DAEMON_DOWN ||
+			node->state == WIRE__NODE__STATE__LEFT)
+		       ? node
+		       : NULL;
+}
+
+/* The node that has the next step of the VM's move, if it has no daemon and is not fenced. */
+static const Wire__Node *awaited_daemon(const struct view_source *source, const Wire__Vm *vm)
+{
+	/* The guest of a post-copy runs at its destination without any daemon. */
+	if (!source->standing.open || vm->unmanaged || vm->by_postcopy)
+		return NULL;
+	switch (vm->phase) {
+	case WIRE__VM__PHASE__COPYING:
+		return vm->owner ? NULL : node_without_daemon(source, vm->to);
+	case WIRE__VM__PHASE__GO:
+		return node_without_daemon(source, vm->from) ?: node_without_daemon(source, vm->to);
+	case WIRE__VM__PHASE__ABORTING:
+		return node_without_daemon(source, vm->to);
+	case WIRE__VM__PHASE__RESUMING:
+	case WIRE__VM__PHASE__SAVING:
+	case WIRE__VM__PHASE__RESTORING:
+	case WIRE__VM__PHASE__CONSUMED:
+		return node_without_daemon(source, vm->owner);
+	default:
+		return NULL;
+	}
+}
+
+bool derived_vm_awaits_daemon(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+			      size_t size)
+{
+	const Wire__Node *node = awaited_daemon(source, vm);
+
+	if (!node)
+		return false;
+	if (vm->phase == WIRE__VM__PHASE__COPYING)
+		snprintf(ret_why, size, MSG_STUCK_ARRIVED_ALONE,
+			 derived_name(source->state, vm->from), node->name);
+	else if (vm->phase != WIRE__VM__PHASE__ABORTING)
+		snprintf(ret_why, size, MSG_STUCK_NO_DAEMON, node->name);
+	else if (vm->owner)
+		snprintf(ret_why, size, MSG_STUCK_UNCONFIRMED,
+			 derived_name(source->state, vm->from), node->name);
+	else
+		snprintf(ret_why, size, MSG_STUCK_DOWN_UNCONFIRMED, node->name);
+	return true;
+}
+
 bool derived_vm_at_rest(const Wire__Vm *vm)
 {
 	return vm->phase == WIRE__VM__PHASE__OFF || vm->phase == WIRE__VM__PHASE__SAVED ||
@@ -556,7 +610,9 @@ void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *
 	char rest[JUDGE_WHY_SIZE - 100] = "";
 
 	ret_why[0] = '\0';
-	if (silent)
+	if (silent && silent == awaited_daemon(source, vm))
+		derived_vm_awaits_daemon(source, vm, rest, sizeof(rest));
+	else if (silent)
 		why_silent(source, silent, rest, sizeof(rest));
 	if (*known && *owner)
 		snprintf(ret_why, size, MSG_VM_LAST_KNOWN_ON, known, owner,
@@ -634,8 +690,22 @@ static const Wire__Node *mute_source(const struct view_source *source, const Wir
 
 static bool awaits_arrival(const struct view_source *source, const Wire__Vm *vm)
 {
-	return vm->phase == WIRE__VM__PHASE__COPYING && !vm->owner && !vm->by_postcopy &&
-	       source->standing.open;
+	return stuck_move_awaits_arrival(vm) && source->standing.open;
+}
+
+/* After a migration that has failed, the guest runs on at its source, if libvirt there works. */
+static bool runs_on_at_source(const struct view_source *source, const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__ABORTING && vm->owner && !mute_source(source, vm);
+}
+
+/* A daemon or an agent that hangs still looks well. The record has no time of the hand-over. */
+static bool arrival_is_overdue(const struct view_source *source, const Wire__Vm *vm)
+{
+	const Wire__Operation *op = state_operation(source->state, vm->op);
+	uint64_t paused_ms = op && op->course ? op->course->paused_ms : 0;
+
+	return source->wall_ms >= (paused_ms ?: vm->since_ms) + STUCK_MOVE_MS;
 }
 
 bool derived_vm_is_stranded(const struct view_source *source, const Wire__Vm *vm)
@@ -643,7 +713,18 @@ bool derived_vm_is_stranded(const struct view_source *source, const Wire__Vm *vm
 	const Wire__Node *to =
 		awaits_arrival(source, vm) ? state_node(source->state, vm->to) : NULL;
 
-	return to && (!derived_node_here(source, to) || (to->facts && !to->facts->agent_ok));
+	if (awaited_daemon(source, vm) && !runs_on_at_source(source, vm))
+		return true;
+	return to && (!derived_node_here(source, to) || (to->facts && !to->facts->agent_ok) ||
+		      arrival_is_overdue(source, vm));
+}
+
+bool derived_vm_is_held_up(const struct view_source *source, const Wire__Vm *vm)
+{
+	if (vm->wanted != WIRE__VM__WANTED__RUNNING || vm->by_postcopy)
+		return false;
+	return derived_vm_is_stranded(source, vm) ||
+	       (stuck_move_is(vm, source->wall_ms) && !runs_on_at_source(source, vm));
 }
 
 enum { RESUME_LONG_MS = 10000 };
@@ -731,7 +812,8 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 			 derived_name(source->state, vm->to), mute->name);
 		return;
 	}
-	if (derived_vm_waits(source, vm, ret_detail, size))
+	if (derived_vm_waits(source, vm, ret_detail, size) ||
+	    derived_vm_awaits_daemon(source, vm, ret_detail, size))
 		return;
 	if (awaits_arrival(source, vm)) {
 		snprintf(ret_detail, size, MSG_STUCK_ARRIVAL, derived_name(source->state, vm->from),

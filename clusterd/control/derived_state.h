@@ -103,8 +103,13 @@ struct judge derived_judge(const struct view_source *source);
 uint64_t derived_vm_not_looked(const struct view_source *source, const Wire__Vm *vm);
 /* Are there any? */
 bool derived_vm_sought(const struct view_source *source, const Wire__Vm *vm);
-/* Its source has handed it over to a node that cannot report the arrival, so it runs nowhere. */
+/* Whether the VM's move waits for a node without clusterd. If so, says that and what helps. */
+bool derived_vm_awaits_daemon(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+			      size_t size);
+/* The VM may run nowhere, because its move waits for a node that cannot take the next step. */
 bool derived_vm_is_stranded(const struct view_source *source, const Wire__Vm *vm);
+/* The VM should run, and may stand still because it is stranded or its move is stuck. */
+bool derived_vm_is_held_up(const struct view_source *source, const Wire__Vm *vm);
 /* "running", "unknown", … */
 const char *derived_vm_state(const struct view_source *source, const Wire__Vm *vm);
 /* The state it had when that was known last; "": it is known, or its node alone is silent. */

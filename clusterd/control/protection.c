@@ -720,6 +720,10 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 		snprintf(ret_why, size, MSG_PROTECT_NETWORK_DISK, owner->name, owner->name);
 		return NOT_PROTECTED;
 	}
+	/* No node starts a VM of which another one may still have a copy. */
+	if (!why && vm->phase == WIRE__VM__PHASE__ABORTING &&
+	    derived_vm_awaits_daemon(source, vm, ret_why, size))
+		return NOT_PROTECTED;
 	if (why || !vm_is_freed(source, vm, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
 	    protect_judge_restart(source, vm, vm->owner, ret_why, size) != PROTECTED ||

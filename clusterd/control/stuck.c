@@ -22,11 +22,11 @@ enum {
 };
 
 /* Takes the reason over; NULL: there is none. */
-static void add_stuck(json_t *list, const char *name, char *reason)
+static void add_stuck(json_t *list, const char *name, bool is_critical, char *reason)
 {
 	if (reason && json_array_size(list) < STUCK_MAX)
-		json_array_append_new(list, json_pack("{s:s,s:o}", "name", name, "reason",
-						      view_text(reason)));
+		json_array_append_new(list, json_pack("{s:s,s:o,s:b}", "name", name, "reason",
+						      view_text(reason), "critical", is_critical));
 	free(reason);
 }
 
@@ -134,6 +134,16 @@ static char *why_vm_is_stuck(const struct view_source *source, const Wire__Vm *v
 	return why ?: why_not_off(source, vm) ?: why_copy_stays(source->state, vm);
 }
 
+static void add_vms(const struct view_source *source, bool are_critical, json_t *list)
+{
+	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(source->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (derived_vm_is_held_up(source, vm) == are_critical)
+			add_stuck(list, vm->name, are_critical, why_vm_is_stuck(source, vm));
+	}
+}
+
 /* ---------------------------------------------------------------- nodes */
 
 static bool last_drain_has_failed(const struct state *state, const Wire__Node *node)
@@ -194,20 +204,18 @@ json_t *stuck_list(const struct view_source *source)
 
 	if (!source->standing.open)
 		return list;
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
-		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
-
-		add_stuck(list, vm->name, why_vm_is_stuck(source, vm));
-	}
+	/* The list has a limit, so what is critical comes first. */
+	add_vms(source, true, list);
+	add_vms(source, false, list);
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 
-		add_stuck(list, node->name, why_not_empty(source, node));
+		add_stuck(list, node->name, false, why_not_empty(source, node));
 	}
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		add_stuck(list, volume->name, why_volume_waits(source, volume));
+		add_stuck(list, volume->name, false, why_volume_waits(source, volume));
 	}
 	return list;
 }

@@ -11,7 +11,7 @@
 
 #include "clusterd/control/derived_state.h"
 
-/* At most 20 objects with a name and a reason; none without a quorum. */
+/* At most 20 objects with the fields name, reason and critical; none without a quorum. */
 json_t *stuck_list(const struct view_source *source);
 
 #endif

@@ -17,10 +17,12 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/drain.h"
+#include "clusterd/core/vm/stuck_move.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
 #include "messages/spec.h"
+#include "messages/stuck.h"
 #include "messages/way_on.h"
 #include "wire/command.h"
 #include "wire/message.h"
@@ -118,6 +120,17 @@ static Wire__Verdict__Code prepare_move(struct core *core, const Wire__Vm *vm, W
 	free(move->image && *move->image ? move->image : NULL);
 	move->image = image;
 	return WIRE__VERDICT__CODE__OK;
+}
+
+/* Apply accepts a cancel for as long as the phase is COPYING, also when no source is left. */
+static Wire__Verdict__Code prepare_cancel(const struct state *state, const Wire__Vm *vm, char *why,
+					  size_t size)
+{
+	if (!vm || !stuck_move_awaits_arrival(vm))
+		return WIRE__VERDICT__CODE__OK;
+	snprintf(why, size, MSG_STUCK_NO_CANCEL, vm->name, node_name(state, vm->from),
+		 node_name(state, vm->to));
+	return WIRE__VERDICT__CODE__WRONG_STATE;
 }
 
 static Wire__Verdict__Code prepare_start(struct core *core, const Wire__Vm *vm, char *why,
@@ -291,6 +304,9 @@ static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *com
 		vm = state_vm_named(core->state, command->vm_move->name);
 		return vm ? prepare_move(core, vm, command->vm_move, why, size)
 			  : WIRE__VERDICT__CODE__OK;
+	case WIRE__COMMAND__BODY_VM_CANCEL:
+		vm = state_vm_named(core->state, command->vm_cancel->name);
+		return prepare_cancel(core->state, vm, why, size);
 	case WIRE__COMMAND__BODY_VM_WANT:
 		vm = state_vm_named(core->state, command->vm_want->name);
 		if (!vm || command->vm_want->wanted != WIRE__VM__WANTED__RUNNING ||

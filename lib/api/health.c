@@ -224,8 +224,8 @@ static void judge_list_as(struct health_check *health_check, enum status_exit le
 
 	json_array_foreach(json_object_get(health_check->status, field), i, item) {
 		about(health_check, kind, field_text(item, "name"));
-		health_found(health_check, level, field_text(item, "name"), "%s",
-			     field_text(item, "reason"));
+		health_found(health_check, field_true(item, "critical") ? STATUS_CRITICAL : level,
+			     field_text(item, "name"), "%s", field_text(item, "reason"));
 	}
 }
 

@@ -491,6 +491,14 @@ static json_t *status_uplinks(const struct view *view)
 	return list;
 }
 
+static const struct view_field stuck_fields[] = {
+	{ "name", TEXT, "the VM, node or volume" },
+	{ "reason", TEXT, "what it waits for, and what helps" },
+	{ "critical", BOOLEAN, "it is a VM that should run, and may be paused meanwhile" },
+	{ 0 },
+};
+static const struct view_table stuck_table = { "Stuck work", NULL, stuck_fields };
+
 static json_t *status_stuck(const struct view *view)
 {
 	return stuck_list(view->source);
@@ -553,7 +561,7 @@ static const struct view_field status_fields[] = {
 	{ "expiries", OBJECTS, "the earliest expiry of each kind of certificate or key",
 	  key_faults_expiries, &view_expiry },
 	{ "stuck", OBJECTS, "VMs, nodes and volumes on which work has stalled, at most 20",
-	  status_stuck, &unprotected_table },
+	  status_stuck, &stuck_table },
 	{ "maintenance", OBJECT, "the last maintenance; `null`: none", status_maintenance,
 	  &view_maintenance },
 	{ "soak", OBJECT, "the last run of `clusterctl validate guests`; `null`: none", status_soak,

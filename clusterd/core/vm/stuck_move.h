@@ -23,6 +23,12 @@ static inline bool stuck_move_is(const Wire__Vm *vm, uint64_t wall_ms)
 	return is_last_step && wall_ms >= vm->since_ms + STUCK_MOVE_MS;
 }
 
+/* The source has let the guest go, and the destination has yet to report its complete copy. */
+static inline bool stuck_move_awaits_arrival(const Wire__Vm *vm)
+{
+	return vm->phase == WIRE__VM__PHASE__COPYING && !vm->owner && !vm->by_postcopy;
+}
+
 /* Returns the node on which the guest may have run last. */
 static inline uint32_t stuck_move_keeper(const Wire__Vm *vm)
 {

@@ -57,6 +57,7 @@ enum row {
 	DOWN,
 	RETRIED,
 	UNKNOWN,
+	HELD_UP,
 	NO_VOLUME,
 	ROWS
 };
@@ -132,6 +133,9 @@ static const struct {
 	[UNKNOWN] = { STATUS_CRITICAL,
 	  "A VM should be running, but its state is unknown because its node is lost, or a node "
 	  "cannot check whether it runs there." },
+	[HELD_UP] = { STATUS_CRITICAL,
+	  "A VM should be running, but may be paused because its migration is stuck or waits for "
+	  "a node without clusterd." },
 	[NO_VOLUME] = { STATUS_CRITICAL,
 	  "A volume is not accessible from any running node." },
 };
@@ -199,6 +203,10 @@ static void test_cases(void)
 		{ "no quorum", NO_QUORUM, "{\"quorum\": {\"have\": false, \"present\": 1}}", NULL,
 		  NULL,
 		  STATUS_CRITICAL, "CRITICAL: no quorum: 1 of 3 voters present, 2 needed" },
+		{ "held up", HELD_UP,
+		  "{\"stuck\": [{\"name\": \"n1\", \"reason\": \"it waits\"}, "
+		  "{\"name\": \"a\", \"reason\": \"a stands\", \"critical\": true}]}",
+		  NULL, NULL, STATUS_CRITICAL, "CRITICAL: a stands (and 1 more)" },
 		{ "not open", NO_QUORUM,
 		  "{\"standing\": {\"open\": false, \"why_not\": \"syncing\"}}", NULL,
 		  NULL, STATUS_CRITICAL,

@@ -4,8 +4,11 @@
 
 #include <string.h>
 
+#include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterd/core/core.h"
+#include "messages/stuck.h"
+#include "messages/vm.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/said.h"
 #include "tests/unit/unit.h"
@@ -110,6 +113,68 @@ static void test_arrival_unreported(void)
 	}
 }
 
+/* The VM moves from n1 to n2, and clusterd is stopped on the node away, unless that is 0. */
+static void test_guest_stands_still(void)
+{
+	static const struct {
+		Wire__Vm vm;
+		unsigned away, wall_s;
+		bool is_critical;
+		const char *message;
+	} cases[] = {
+		{ { PHASE(COPYING), .owner = 1 }, 2, 99, false, NULL },
+		{ { PHASE(COPYING) }, 2, 0, true, MSG_STUCK_ARRIVED_ALONE },
+		{ { PHASE(COPYING) }, 0, 29, false, NULL },
+		{ { PHASE(COPYING) }, 0, 30, true, MSG_STUCK_ARRIVAL },
+		{ { PHASE(COPYING), .by_postcopy = true }, 2, 99, false, NULL },
+		{ { PHASE(GO), .owner = 2 }, 1, 0, true, MSG_STUCK_NO_DAEMON },
+		{ { PHASE(GO), .owner = 2 }, 2, 0, true, MSG_STUCK_NO_DAEMON },
+		{ { PHASE(GO), .owner = 2 }, 0, 30, true, MSG_STUCK_MOVE },
+		{ { PHASE(RESUMING), .owner = 2 }, 1, 0, false, NULL },
+		{ { PHASE(RESUMING), .owner = 2 }, 2, 0, true, MSG_STUCK_NO_DAEMON },
+		{ { PHASE(SAVING), .owner = 1 }, 1, 0, true, MSG_STUCK_NO_DAEMON },
+		{ { PHASE(RESTORING), .owner = 2 }, 2, 0, true, MSG_STUCK_NO_DAEMON },
+		{ { PHASE(CONSUMED), .owner = 2 }, 2, 0, true, MSG_STUCK_NO_DAEMON },
+		{ { PHASE(ABORTING), .owner = 1 }, 2, 30, false, MSG_STUCK_UNCONFIRMED },
+		{ { PHASE(ABORTING) }, 2, 0, true, MSG_STUCK_DOWN_UNCONFIRMED },
+		{ { PHASE(COPYING), .wanted = WIRE__VM__WANTED__PAUSED }, 2, 0, false,
+		  MSG_STUCK_ARRIVED_ALONE },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct core *core = control_fixture_core(1, 10);
+		Wire__Vm *vm = state_open(core_state(core), WIRE__TABLE__TABLE_VM, 100);
+		struct view_source source = control_fixture_source(core);
+		json_auto_t *list = NULL;
+		char why[JUDGE_WHY_SIZE];
+		const json_t *first;
+
+		for (unsigned id = 1; id <= 2; id++)
+			control_fixture_host(core, id, id == cases[i].away ? WIRE__NODE__STATE__LEFT
+									   : WIRE__NODE__STATE__UP,
+					     false);
+		vm->phase = cases[i].vm.phase;
+		vm->owner = cases[i].vm.owner;
+		vm->by_postcopy = cases[i].vm.by_postcopy;
+		vm->wanted = cases[i].vm.wanted ?: WIRE__VM__WANTED__RUNNING;
+		vm->from = 1;
+		vm->to = 2;
+		vm->since_ms = 0;
+		control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
+		source.wall_ms = cases[i].wall_s * UINT64_C(1000);
+		list = stuck_list(&source);
+		first = json_array_get(list, 0);
+		CU_ASSERT_EQUAL(json_array_size(list), cases[i].message != NULL);
+		CU_ASSERT_EQUAL(field_true(first, "critical"), cases[i].is_critical);
+		if (cases[i].message)
+			CU_ASSERT(said_has(field_text(first, "reason"), SAID(cases[i].message)));
+		derived_vm_why(&source, vm, why, sizeof(why));
+		CU_ASSERT_FALSE(message_is(why, MSG_VM_NODE_WITHOUT_DAEMON));
+		wire_free(vm);
+		core_free(core);
+	}
+}
+
 static void expect_of_carry(Wire__Carry carry, const char *words)
 {
 	Wire__Carry *carries[] = { &carry };
@@ -210,4 +275,5 @@ static void test_volumes(void)
 
 UNIT_MAIN("clusterd/control/stuck", { "vms", test_vms }, { "drain", test_drain },
 	  { "stale copy", test_stale_copy }, { "volumes", test_volumes },
+	  { "a guest that stands still", test_guest_stands_still },
 	  { "an arrival that is not reported", test_arrival_unreported })

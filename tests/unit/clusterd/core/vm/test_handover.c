@@ -235,6 +235,17 @@ static struct world *handed_over_unseen(void)
 	return world;
 }
 
+static void test_too_late_to_cancel(void)
+{
+	struct world *world = handed_over_unseen();
+
+	CU_ASSERT(said_has(world_cancel(world, "web1"), SAID(MSG_STUCK_NO_CANCEL, "to=n2")));
+	CU_ASSERT_EQUAL(world_verdict(world)->code, WIRE__VERDICT__CODE__WRONG_STATE);
+	world_silence_agent(world, 2, false);
+	world_kill_agent(world, 2);
+	expect_moved(world, "n2: web1 runs\n");
+}
+
 static void test_destination_is_late(void)
 {
 	struct world *world = handed_over_unseen();
@@ -567,6 +578,7 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "libvirtd_was_faster", test_libvirtd_was_faster },
 	  { "libvirtd_hangs", test_libvirtd_hangs },
 	  { "destination_is_late", test_destination_is_late },
+	  { "too_late_to_cancel", test_too_late_to_cancel },
 	  { "arrival_forgotten", test_arrival_forgotten },
 	  { "resumed_by_hand", test_resumed_by_hand },
 	  { "failure_at_switch", test_failure_at_switch },
