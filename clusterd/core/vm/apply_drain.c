@@ -141,6 +141,22 @@ static bool is_on_its_way(const Wire__Vm *vm)
 	return vm_phase_moving((enum vm_phase)vm->phase) || (vm->queued && !vm->queued->drain);
 }
 
+/* A running VM is away until it has arrived, so that another failback can finish this one. */
+static bool begin_return(struct apply *apply, Wire__Vm *vm, uint32_t node)
+{
+	const char *home = node_name(apply->state, node);
+
+	if (!apply_has(apply, FEATURE_FOURTH) || vm->phase != WIRE__VM__PHASE__RUN) {
+		vm->away_from = 0;
+		return apply_vm_send(apply, vm, node);
+	}
+	if (apply_vm_send(apply, vm, node))
+		return true;
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_VM_NOT_SENT_BACK, home,
+		       vm->name, home);
+	return false;
+}
+
 unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback)
 {
 	unsigned n = 0;
@@ -166,10 +182,10 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback)
 		    is_on_its_way(vm)) {
 			vm->called_back = true;
 			n++;
+		} else if (forgets && failback && vm->owner != node) {
+			n += begin_return(apply, vm, node);
 		} else if (forgets) {
 			vm->away_from = 0;
-			if (failback && vm->owner != node)
-				n += apply_vm_send(apply, vm, node);
 		}
 		apply_vm_close(apply, vm);
 	}
@@ -199,6 +215,15 @@ static bool send_back(struct apply *apply, Wire__Vm *vm, const Wire__Node *home)
 	return true;
 }
 
+/* On a node that is still drained, the VM has yet to leave. */
+static bool is_home(const struct apply *apply, const Wire__Vm *vm)
+{
+	const Wire__Node *home = state_node(apply->state, vm->away_from);
+
+	return home && !home->drained && vm->owner == home->id &&
+	       vm->phase == WIRE__VM__PHASE__RUN && !vm->queued;
+}
+
 /* A VM that cannot go now stays away on record, for another failback. */
 void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
 {
@@ -207,6 +232,8 @@ void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
 
 	if (!home || home->drained) {
 		vm->called_back = false;
+		if (apply_has(apply, FEATURE_FOURTH) && is_home(apply, vm))
+			vm->away_from = 0;
 		return;
 	}
 	/* The first try has failed, and a second one would only take it away from home. */
@@ -216,7 +243,8 @@ void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
 	if (is_on_its_way(vm) || (runs && apply_op_running(apply, vm->op)))
 		return;
 	vm->called_back = false;
-	if (runs && (vm->owner == home->id || send_back(apply, vm, home)))
+	if (runs && (vm->owner == home->id ||
+		     (send_back(apply, vm, home) && !apply_has(apply, FEATURE_FOURTH))))
 		vm->away_from = 0;
 }
 

@@ -63,8 +63,10 @@ void drain_say_away(const struct state *state, const char *name, char *ret, size
 		bool is_sent = vm->phase == WIRE__VM__PHASE__SAVED && vm->to;
 		/* One whose migration failed, and that has ended since, has never left. */
 		uint32_t place = vm->owner ? vm->owner : is_sent ? vm->to : vm->last_node;
+		uint32_t goal = vm->queued ? vm->queued->to : vm->to;
 
-		if (vm->away_from == node->id && place != node->id && !vm->called_back)
+		if (vm->away_from == node->id && place != node->id && goal != node->id &&
+		    !vm->called_back)
 			buf_printf(&names, "%s%s", n++ ? ", " : "", vm->name);
 	}
 	if (n == 0)

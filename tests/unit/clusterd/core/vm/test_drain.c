@@ -603,6 +603,66 @@ static void test_failback_drained_again(void)
 	world_free(world);
 }
 
+/* n1 was drained, and both of its VMs are on their way back or wait for their turn. */
+static struct world *world_returning(uint32_t level)
+{
+	struct world *world = world_with_six();
+
+	world_raise_level(world, level);
+	drain(world, 1, 0);
+	world_settle(world, 30000);
+	world_copy_slowly(world, true);
+	CU_ASSERT_PTR_NOT_NULL(strstr(resume(world, 1, true), "2 of them come back"));
+	world_settle(world, 2000);
+	return world;
+}
+
+static void test_drained_during_failback(void)
+{
+	for (uint32_t level = FEATURE_THIRD; level <= FEATURE_FOURTH; level++) {
+		struct world *world = world_returning(level);
+		bool remembers = level == FEATURE_FOURTH;
+
+		drain(world, 1, 0);
+		world_settle(world, 10000);
+		CU_ASSERT(land(world) > 1);
+		resume(world, 1, true);
+		land(world);
+		CU_ASSERT_EQUAL(world_has(world, "a", 1) + world_has(world, "d", 1), 1 + remembers);
+		CU_ASSERT_EQUAL(world_vm(world, "a")->away_from, 0);
+		CU_ASSERT_EQUAL(world_vm(world, "d")->away_from, 0);
+		world_free(world);
+	}
+}
+
+static void test_resumed_during_failback(void)
+{
+	for (int failback = 0; failback <= 1; failback++) {
+		struct world *world = world_returning(FEATURE_FOURTH);
+
+		resume(world, 1, failback);
+		CU_ASSERT_STRING_EQUAL(world_verdict(world)->warning, "");
+		CU_ASSERT(land(world) == 1 && world_has(world, "d", 1));
+		world_free(world);
+	}
+}
+
+static void test_failback_refused_is_told(void)
+{
+	struct world *world = world_with_six();
+
+	world_raise_level(world, FEATURE_FOURTH);
+	drain(world, 1, 0);
+	world_settle(world, 30000);
+	world_set(world, "a", "owners", "n2,n3");
+	CU_ASSERT_PTR_NOT_NULL(strstr(resume(world, 1, true), "1 of them come back"));
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_VM_NOT_SENT_BACK, "vm=a"), 1);
+	world_set(world, "a", "owners", "");
+	resume(world, 1, true);
+	CU_ASSERT_EQUAL(land(world), 1);
+	world_free(world);
+}
+
 static void test_failback_withdrawn(void)
 {
 	struct world *world = world_in_flight(false, true);
@@ -910,6 +970,9 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "saved_at_home_has_not_left", test_saved_at_home_has_not_left },
 	  { "failback_drained_again", test_failback_drained_again },
 	  { "failback_withdrawn", test_failback_withdrawn },
+	  { "drained_during_failback", test_drained_during_failback },
+	  { "resumed_during_failback", test_resumed_during_failback },
+	  { "failback_refused_is_told", test_failback_refused_is_told },
 	  { "failback_refused_on_arrival", test_failback_refused_on_arrival },
 	  { "failback_spares_second_try", test_failback_spares_second_try },
 	  { "failback_in_flight_at_first_level", test_failback_in_flight_at_first_level },
