@@ -114,6 +114,8 @@ enum feature {
 	/* Level 4 is not released yet: whatever apply learns until then is a line here, = 4. */
 	FEATURE_FOURTH = 4,
 	FEATURE_LEAVE_ENDS_LEASES = 4,	/* a voter's leave ends the leases that need it */
+	FEATURE_MOVE_FAILS_ALONE = 4,	/* a failed move's operation ends without its destination */
+	FEATURE_ORIGIN_KEPT = 4,	/* a VM keeps its origin until its failback has arrived */
 	FEATURE_VOLUME_MARKS = 4,	/* a directory is known by a mark on it */
 };
 

@@ -146,7 +146,7 @@ static bool begin_return(struct apply *apply, Wire__Vm *vm, uint32_t node)
 {
 	const char *home = node_name(apply->state, node);
 
-	if (!apply_has(apply, FEATURE_FOURTH) || vm->phase != WIRE__VM__PHASE__RUN) {
+	if (!apply_has(apply, FEATURE_ORIGIN_KEPT) || vm->phase != WIRE__VM__PHASE__RUN) {
 		vm->away_from = 0;
 		return apply_vm_send(apply, vm, node);
 	}
@@ -232,7 +232,7 @@ void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
 
 	if (!home || home->drained) {
 		vm->called_back = false;
-		if (apply_has(apply, FEATURE_FOURTH) && is_home(apply, vm))
+		if (apply_has(apply, FEATURE_ORIGIN_KEPT) && is_home(apply, vm))
 			vm->away_from = 0;
 		return;
 	}
@@ -244,7 +244,7 @@ void apply_failback_settle(struct apply *apply, Wire__Vm *vm)
 		return;
 	vm->called_back = false;
 	if (runs && (vm->owner == home->id ||
-		     (send_back(apply, vm, home) && !apply_has(apply, FEATURE_FOURTH))))
+		     (send_back(apply, vm, home) && !apply_has(apply, FEATURE_ORIGIN_KEPT))))
 		vm->away_from = 0;
 }
 

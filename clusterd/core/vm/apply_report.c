@@ -535,7 +535,8 @@ static bool on_move_failed(struct apply *apply, const struct report *report)
 	if (!goes_on_by_postcopy(apply, vm, report->r) && !goes_on_by_file(apply, vm, report->r))
 		move_ended(apply, vm, "live", report->r->text);
 	record_text(&vm->detail, vm->cancel ? MSG_VM_NOT_MIGRATED : report->r->text);
-	if (apply_has(apply, FEATURE_FOURTH) && !vm->queued && destination_is_silent(apply, vm))
+	if (apply_has(apply, FEATURE_MOVE_FAILS_ALONE) && !vm->queued &&
+	    destination_is_silent(apply, vm))
 		apply_vm_op_end(apply, vm,
 				vm->cancel ? WIRE__OPERATION__OUTCOME__CANCELLED
 					   : WIRE__OPERATION__OUTCOME__FAILED,

@@ -35,7 +35,7 @@ static bool needs_destination(const struct state *state, const Wire__Vm *vm)
 /* Below that level, only the next drain notes again where a returning VM belongs. */
 static bool must_return(const struct state *state, const Wire__Vm *vm)
 {
-	return feature_level(state) < FEATURE_FOURTH &&
+	return feature_level(state) < FEATURE_ORIGIN_KEPT &&
 	       arbiter_cause(state, vm) == MOVE_CAUSE(FAILBACK);
 }
 
