@@ -175,24 +175,27 @@ static bool is_left_of_merge(const struct deletion *deletion, const char *path, 
 static bool is_not_built_on(const struct deletion *deletion, const json_t *file,
 			    struct ctl_error *ret_error)
 {
-	const char *path = field_text(file, "path"), *base = NULL;
+	const char *path = field_text(file, "path"), *id = field_text(file, "id"), *base = NULL;
+	bool is_of_vm = content_users_know(&deletion->users, path);
 	_cleanup_(argv_free) struct argv parts = { 0 };
+	_cleanup_(freep) char *doubt = NULL;
 
-	/* The chains of VMs are known already, and their raw disks may begin with anything. */
-	if (content_users_know(&deletion->users, path))
-		return true;
-	if (!content_parts_of(path, &parts) && first_image(deletion) &&
+	if (!content_parts_of(path, &parts) && !is_of_vm && first_image(deletion) &&
 	    text_list_has("disk,image", field_text(file, "kind")) && !deleted_as(deletion, path)) {
-		_cleanup_(freep) char *doubt = mem_printf(
-			"%s cannot be read, and may be built on it", field_text(file, "id"));
-
+		doubt = mem_printf("%s cannot be read, and may be built on it", id);
 		return passes_doubt(deletion, "not-ready", first_image(deletion), doubt, ret_error);
 	}
 	for (size_t i = 0; !base && i < parts.count; i++)
 		base = deleted_as(deletion, parts.items[i]);
-	return !base || deleted_as(deletion, path) || is_left_of_merge(deletion, path, base) ||
-	       CTL_REFUSE(ret_error, "wrong-state", "%s is built on %s: delete that image first",
-			  field_text(file, "id"), base);
+	if (!base || deleted_as(deletion, path) || is_left_of_merge(deletion, path, base))
+		return true;
+	if (!is_of_vm)
+		return CTL_REFUSE(ret_error, "wrong-state",
+				  "%s is built on %s: delete that image first", id, base);
+	/* The VM may give the image a wrong format, or its guest may have written that header. */
+	doubt = mem_printf("%s has a qcow2 header that names it, although no VM opens that image "
+			   "as qcow2", id);
+	return passes_doubt(deletion, "wrong-state", base, doubt, ret_error);
 }
 
 /* The disks of a VM that was removed may be added again, with all images below them. */
@@ -202,10 +205,16 @@ static bool are_no_base(const struct deletion *deletion, struct ctl_error *ret_e
 	size_t v, i;
 
 	json_array_foreach(deletion->users.volumes, v, volume) {
+		_cleanup_(freep) char *doubt = mem_printf(
+			"not all files of volume %s can be listed, so another image may be built "
+			"on it (clusterctl volume content)", field_text(volume, "name"));
 		json_auto_t *files = json_array();
 
-		if (!volume_disk_is_for(volume) && content_users_reach(&deletion->users, volume))
-			content_list(volume, NULL, files);
+		if (volume_disk_is_for(volume) || !content_users_reach(&deletion->users, volume))
+			continue;
+		if (!content_list(volume, NULL, files) && first_image(deletion) &&
+		    !passes_doubt(deletion, "not-ready", first_image(deletion), doubt, ret_error))
+			return false;
 		json_array_foreach(files, i, file)
 			if (!is_not_built_on(deletion, file, ret_error))
 				return false;
@@ -227,7 +236,7 @@ bool content_are_unneeded(struct ctl *ctl, const json_t *volumes, const struct a
 			ok = are_unnamed_by(&deletion, vm, ret_error);
 	ok = ok && are_beyond_doubt(&deletion, ret_error);
 	/* The checks take seconds in a large cluster, and a VM may have got a file meanwhile. */
-	if (ok && !is_plan && !leaving)
+	if (ok && !is_plan)
 		ok = have_no_user(&deletion, ret_error) && are_beyond_doubt(&deletion, ret_error);
 	content_users_free(&deletion.users);
 	return ok;
@@ -266,13 +275,13 @@ bool content_remove(struct ctl *ctl, const json_t *volumes, const char *path, bo
 	const char *device = volume_disk_name(volumes, path, &volume);
 	json_auto_t *files = json_array();
 	_cleanup_(argv_free) struct argv paths = { 0 };
-	bool is_whole;
 	size_t i;
 
 	if (volume && !content_is_here(volume, ret_error))
 		return false;
 	/* Only what is listed can be deleted, which rules out links and hidden files. */
-	is_whole = volume && content_list(volume, NULL, files);
+	if (volume)
+		content_list(volume, NULL, files);
 	json_array_foreach(files, i, each)
 		if (field_is(each, "path", path) && !field_is(each, "kind", "other"))
 			file = each;
@@ -283,13 +292,6 @@ bool content_remove(struct ctl *ctl, const json_t *volumes, const char *path, bo
 					    path);
 		return false;
 	}
-	if (!is_whole && !field_is(file, "kind", "iso") &&
-	    !cli_has(ctl->call, CONTENT_ASSUME_UNUSED))
-		return CTL_REFUSE(ret_error, "not-ready",
-				  "not all files of volume %s can be listed, so another image may "
-				  "be built on %s: see clusterctl volume content, and if you are "
-				  "sure that none is, use image remove --" CONTENT_ASSUME_UNUSED,
-				  field_text(volume, "name"), path);
 	argv_add(&paths, path);
 	if (!content_are_unneeded(ctl, volumes, &paths, NULL, is_plan, ret_error))
 		return false;

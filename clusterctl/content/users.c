@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/backup/store_watch.h"
 #include "clusterctl/content/users.h"
 
 #include <errno.h>
@@ -65,7 +66,7 @@ static void walk_free(struct users_walk *walk)
 
 bool content_users_reach(const struct content_users *users, const json_t *volume)
 {
-	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 }, probed = { 0 };
 	const json_t *self = json_object_get(users->status, "node"), *member;
 	const char *name = field_text(volume, "name");
 	bool is_away = false;
@@ -76,6 +77,10 @@ bool content_users_reach(const struct content_users *users, const json_t *volume
 	json_array_foreach(json_object_get(volume, "members"), i, member)
 		is_away |= field_number(member, "node") == field_number(self, "id") &&
 			   text_list_has("paused,no-access,fenced", field_text(member, "access"));
+	/* A directory has no members. One that is missing may also be new, or merely read-only. */
+	if (!is_away &&
+	    field_lists(json_object_get(volume, "missing_on"), field_text(self, "name")))
+		is_away = !store_answers(field_text(volume, "target"), &probed);
 	json_object_set_new(users->here, name,
 			    json_boolean(!is_away && content_is_here(volume, &error)));
 	return field_true(users->here, name);

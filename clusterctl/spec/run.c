@@ -11,6 +11,7 @@
 #include "clusterctl/client/job.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/client/wait_operation.h"
+#include "clusterctl/content/deadline.h"
 #include "clusterctl/content/removal.h"
 #include "clusterctl/relay/remote.h"
 #include "clusterctl/report/change.h"
@@ -220,6 +221,18 @@ static bool run_deletes(const struct spec_run *run)
 	       (run->plan->clone || cli_has(run->ctl->call, "delete-disks"));
 }
 
+/* The search for its users reads all volumes, and one of them may hang. */
+static bool run_delete_file(const struct spec_run *run, const char *path,
+			    struct ctl_error *ret_error)
+{
+	bool ok;
+
+	content_deadline_begin(run->ctl);
+	ok = content_remove(run->ctl, run->plan->import.volumes, path, false, ret_error);
+	content_deadline_end();
+	return ok;
+}
+
 static void run_settle_detached(const struct spec_run *run)
 {
 	const char *target;
@@ -237,8 +250,7 @@ static void run_settle_detached(const struct spec_run *run)
 		else if (run->is_plan && !run->plan->clone)
 			ctl_say("Warning: %s would be deleted with all its data, unless a VM still "
 				"uses it then", path);
-		else if (!run->is_plan &&
-			 !content_remove(run->ctl, run->plan->import.volumes, path, false, &error))
+		else if (!run->is_plan && !run_delete_file(run, path, &error))
 			ctl_say("Warning: a detached disk is kept: %s", error.text);
 	}
 }

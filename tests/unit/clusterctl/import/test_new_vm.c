@@ -253,13 +253,21 @@ static void test_removed(void)
 	scene.script[4].replies[0] = other;
 	fake_daemon_play(&scene);
 	CU_ASSERT_TRUE(exists("shop/vda.raw"));
-	scene.exit = 0;
-	scene.err = "else.raw is kept";
 	scene.script[4].replies[0] = OK("[{\"name\":\"shop\"},{\"name\":\"web2\"}]");
 	scene.script[6] = (struct exchange)PLAIN_XML;
-	scene.script[7] = (struct exchange){ "{\"do\":\"command\",\"command\":{\"vm_remove\":{"
-					     "\"name\":\"shop\",\"with_disks\":true}}}",
-					     { OK("{\"op\":0,\"text\":\"\"}") } };
+	/* Another VM gets the disk while the command checks it. */
+	memcpy(&scene.script[7], &scene.script[3], 3 * sizeof(*scene.script));
+	scene.script[8].replies[0] = other;
+	scene.exit = 1;
+	scene.err = "web2 also uses";
+	fake_daemon_play(&scene);
+	CU_ASSERT_TRUE(exists("shop/vda.raw"));
+	scene.exit = 0;
+	scene.err = "else.raw is kept";
+	scene.script[8] = scene.script[4];
+	scene.script[10] = (struct exchange){ "{\"do\":\"command\",\"command\":{\"vm_remove\":{"
+					      "\"name\":\"shop\",\"with_disks\":true}}}",
+					      { OK("{\"op\":0,\"text\":\"\"}") } };
 	fake_daemon_play(&scene);
 	CU_ASSERT_FALSE(exists("shop/vda.raw"));
 	CU_ASSERT_TRUE(exists("else.raw"));
@@ -277,6 +285,7 @@ static void test_nvram(void)
 		.script = { { ASK("vm"), { OK("{\"name\":\"solo\"}") } },
 			    { ASK("volumes"), { NULL } },
 			    { ASK("dumpxml"), { NULL } },
+			    NO_JOBS, { ASK("vms"), { OK("[{\"name\":\"solo\"}]") } }, QUORUM,
 			    NO_JOBS, { ASK("vms"), { OK("[{\"name\":\"solo\"}]") } }, QUORUM,
 			    { "{\"do\":\"command\",\"command\":{\"vm_remove\":{}}}",
 			      { OK("{\"op\":0,\"text\":\"\"}") } } },
@@ -360,6 +369,7 @@ static void test_device(void)
 		  .err = "/clusterstorage/fast/db/vda.raw is being removed",
 		  .script = { DB, FAST(DISK("db/vda.raw", "there")),
 			      { ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } },
+			      NO_JOBS, { ASK("vms"), { OK("[{\"name\":\"db\"}]") } }, QUORUM,
 			      NO_JOBS, { ASK("vms"), { OK("[{\"name\":\"db\"}]") } }, QUORUM,
 			      { "{\"do\":\"command\",\"command\":{\"vm_remove\":{}}}",
 				{ OK("{\"op\":0,\"text\":\"\"}") } },
