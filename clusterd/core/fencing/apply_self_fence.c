@@ -34,10 +34,9 @@ bool self_fence_is_backed(const struct state *state, uint32_t node, uint64_t hea
 	for (size_t i = 0; i < voters.n; i++) {
 		const Wire__Node *voter = state_node(state, voters.nodes[i]);
 
-		/* clusterd-beat goes on without a daemon, unless that has announced a shutdown. */
+		/* Without its daemon, a voter reports no silence, and announces no shutdown. */
 		others += voter && voter->id != node && (heard & vm_phase_bit(voters.nodes[i])) &&
-			  (voter->state == WIRE__NODE__STATE__UP ||
-			   voter->state == WIRE__NODE__STATE__DAEMON_DOWN);
+			  voter->state == WIRE__NODE__STATE__UP;
 	}
 	return others >= voters_majority(&voters);
 }

@@ -251,6 +251,9 @@ void exec_drop_ended_session(struct core *core, struct update *update)
 	ProtobufCMessage *copy;
 	Wire__BeatsOrder *order;
 
+	/* A copy of the records that may be wrong could lack a session on which others rely. */
+	if (core->digests.disputed || core->digests.copied || update->leave != LEAVE_NO)
+		return;
 	if (!core->executor->beats_session || !self || self->self_fence ||
 	    wire_unpack(&wire__beats_order__descriptor, last->data, last->len, &copy) < 0)
 		return;

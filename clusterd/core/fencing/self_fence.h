@@ -32,7 +32,7 @@ bool self_fence_is_wanted(const struct state *state);
 /*
  * Could the other voters hold a majority without the node, and so prove its silence? If not, its
  * session is useless, and would end guests for nothing when one more voter goes. Only voters count
- * that are among those heard, and are not on record as away.
+ * that are among those heard, and are on record as up.
  */
 bool self_fence_is_backed(const struct state *state, uint32_t node, uint64_t heard);
 /*

@@ -173,6 +173,20 @@ static void test_clean_shutdowns(void)
 	}
 }
 
+/* A daemon that stays stopped cannot announce the shutdown of its machine. */
+static void test_stopped_daemon_backs_no_lease(void)
+{
+	struct world *world = begin(3);
+
+	world_stop_daemon(world, 3);
+	for (int minute = 0; minute < 11; minute++)
+		world_settle(world, 60000);
+	CU_ASSERT_EQUAL(state_node(core_state(world_core(world, 1)), 3)->state,
+			WIRE__NODE__STATE__DAEMON_DOWN);
+	CU_ASSERT_FALSE(is_armed(world, 1));
+	world_free(world);
+}
+
 /* With five voters, the others can spare one; and the lease of a lost node stays its proof. */
 static void test_leave_keeps_other_leases(void)
 {
@@ -470,6 +484,7 @@ UNIT_MAIN("clusterd/core/fencing/exec_self_fence", { "cut off", test_cut_off },
 	  { "late writes", test_late_writes }, { "old beat", test_old_beat },
 	  { "volumes", test_volumes },
 	  { "clean shutdowns", test_clean_shutdowns },
+	  { "a stopped daemon backs no lease", test_stopped_daemon_backs_no_lease },
 	  { "a leave keeps other leases", test_leave_keeps_other_leases },
 	  { "a lost majority still kills", test_lost_majority_still_kills },
 	  { "removed", test_removed }, { "just enough", test_just_enough },
