@@ -933,6 +933,20 @@ static void tell_pause_of_save(struct request *request)
 			      clock_wall_ms() - (clock_ms() - halted_ms));
 }
 
+/* No other node could restore a file below a missing mount, and the mount would hide it. */
+static bool may_save_there(struct request *request, struct outcome *ret)
+{
+	const char *path = request->body->save->path;
+	pid_t pid;
+
+	/* Without a guest, the order only asks what has become of the last save. */
+	if (qemu_process_find(request->guest->uuid, &pid) < 0 ||
+	    !vm_facts_lacks_mark(request->agent, path))
+		return true;
+	outcome_set(ret, OUTCOME_REFUSED, VM_LACKS_MARK, path);
+	return false;
+}
+
 void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
@@ -946,7 +960,8 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 
 	if (!conn)
 		return;
-	if ((ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) ||
+	if (!may_save_there(request, &outcome) ||
+	    (ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) ||
 	    !other_backup_spares(conn, guest->uuid, ask->ends_backup, &outcome) ||
 	    (ask->leaves && !drives_eject_gone(conn, request->body, &outcome))) {
 		migrate_request_finish(request, link, &outcome);

@@ -279,6 +279,18 @@ static bool is_mark_missing(const char *path, const struct vm_mark *mark)
 	return mark->text[0] && !mark->provers && volume_mark_find(path, mark->text) < 0;
 }
 
+/* proven: the mark that this node has written for the proof, or "". It stays while it is found. */
+static void prove_mark(const char *path, const struct vm_mark *mark, char proven[VOLUME_MARK_SIZE])
+{
+	bool is_asked = mark && mark->provers;
+
+	if (is_asked && proven[0] && volume_mark_find(path, proven) == 0)
+		return;
+	proven[0] = '\0';
+	if (is_asked)
+		volume_mark_prove(path, mark->text, mark->node, mark->provers, proven);
+}
+
 bool vm_facts_lacks_mark(struct agent *agent, const char *file)
 {
 	_cleanup_(freep) char *path = NULL;
@@ -303,7 +315,8 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 	struct volume_job *look = (struct volume_job *)job;
 	struct statvfs fs;
 	struct stat st;
-	bool there, is_written, is_unmarked, is_proven, news;
+	bool there, is_written, is_unmarked, news;
+	char proven[VOLUME_MARK_SIZE];
 	struct vm_mark mark;
 	uint32_t probe_node;
 
@@ -312,23 +325,23 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 	look->volume->asked_ms = clock_ms();
 	probe_node = look->volume->probe_node;
 	mark = look->volume->mark;
+	memcpy(proven, look->volume->proven, sizeof(proven));
 	pthread_mutex_unlock(&look->agent->lock);
 	there = stat(look->volume->path, &st) == 0 && S_ISDIR(st.st_mode) &&
 		access(look->volume->path, W_OK) == 0;
 	is_unmarked = there && is_mark_missing(look->volume->path, &mark);
-	is_proven = there && mark.provers &&
-		    volume_mark_prove(look->volume->path, mark.text, mark.node, mark.provers);
+	prove_mark(look->volume->path, there ? &mark : NULL, proven);
 	if (!there || is_unmarked || statvfs(look->volume->path, &fs) < 0)
 		fs = (struct statvfs){ 0 };
 	is_written = there && !is_unmarked && probe_node &&
 		     write_probe_passes(look->volume->path, probe_node);
 	pthread_mutex_lock(&look->agent->lock);
 	news = is_unmarked != look->volume->is_unmarked ||
-	       is_proven != !!look->volume->proven[0] ||
+	       strcmp(proven, look->volume->proven) != 0 ||
 	       strcmp(mark.text, look->volume->mark.text) != 0 ||
 	       mark.provers != look->volume->mark.provers;
 	look->volume->is_unmarked = is_unmarked;
-	snprintf(look->volume->proven, VOLUME_MARK_SIZE, "%s", is_proven ? mark.text : "");
+	memcpy(look->volume->proven, proven, sizeof(proven));
 	look->volume->is_written = is_written;
 	look->volume->asked_ms = 0;
 	look->volume->free_mib = fs.f_bavail * fs.f_frsize >> 20;
@@ -416,8 +429,12 @@ static void tell_volume_state(const struct vm_volume *volume, uint64_t now_ms,
 	bool is_there = volume->there_ms && now_ms - volume->there_ms < VOLUME_LATE_MS;
 	bool hangs = volume->asked_ms && now_ms - volume->asked_ms >= GATHER_MS;
 
-	if (is_there && volume->proven[0])
-		facts_add_name(&facts->proven_marks, &facts->n_proven_marks, volume->proven);
+	if (is_there && volume->proven[0] && volume->mark.provers) {
+		_cleanup_(freep) char *told =
+			mem_printf("%s=%s", volume->mark.text, volume->proven);
+
+		facts_add_name(&facts->proven_marks, &facts->n_proven_marks, told);
+	}
 	if (is_there && volume->is_unmarked)
 		facts_add_name(&facts->unmarked_volumes, &facts->n_unmarked_volumes, volume->name);
 	else if (is_there)
@@ -490,7 +507,7 @@ static struct vm_mark watched_mark(const Wire__Watch *watch, const Wire__Volume 
 
 	for (size_t i = 0; i < watch->n_proofs; i++)
 		if (watch->proofs[i]->volume == volume->id && watch->proofs[i]->nodes) {
-			text = watch->proofs[i]->mark;
+			text = watch->proofs[i]->name;
 			mark.provers = watch->proofs[i]->nodes;
 		}
 	snprintf(mark.text, sizeof(mark.text), "%s", text);

@@ -158,11 +158,11 @@ struct vm_volume {
 	bool is_written;
 	struct vm_mark {
 		char text[VOLUME_MARK_SIZE]; /* "": the volume is known by its path alone */
-		uint32_t provers; /* the mark is yet to be proven by so many nodes; else 0 */
+		uint32_t provers; /* text names a proof that takes so many nodes; else 0 */
 		uint32_t node;    /* this node */
 	} mark;
 	bool is_unmarked; /* the last look found the directory, but not the mark on record */
-	char proven[VOLUME_MARK_SIZE]; /* the mark that the last look found to be proven, or "" */
+	char proven[VOLUME_MARK_SIZE]; /* the mark that this node has written for a proof, or "" */
 	uint64_t size_mib, free_mib; /* when it was last seen */
 };
 
@@ -472,6 +472,8 @@ void vm_facts_add_rooms(struct agent *agent, Wire__Usage *usage);
 void vm_facts_tell_lacks(struct agent *agent);
 /* Looks now whether the volume that holds a file lacks its mark here. This may block. */
 bool vm_facts_lacks_mark(struct agent *agent, const char *file);
+#define VM_LACKS_MARK \
+	"the volume that is to hold %s lacks its mark on this node: check that it is mounted"
 /* guest_faults.c: adds them to the facts; never blocks. */
 void vm_faults_gather(struct agent *agent, Wire__NodeFacts *facts);
 /*

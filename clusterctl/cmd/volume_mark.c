@@ -2,6 +2,7 @@
 /* clusterctl volume mark (clusterd/core/volume/mark.h). */
 #include "clusterctl/cmd/volume_mark.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -157,6 +158,23 @@ static bool has_all_disks(struct ctl *ctl, const json_t *volume, struct ctl_erro
 	return true;
 }
 
+/* The cluster's own files say nothing: nodes also leave them below a missing mount. */
+static bool has_content(const json_t *volume, struct ctl_error *ret_error)
+{
+	DIR *dir = opendir(field_text(volume, "target"));
+	const struct dirent *entry;
+	bool has = false;
+
+	while (dir && !has && (entry = readdir(dir)))
+		has = entry->d_name[0] != '.';
+	if (dir)
+		closedir(dir);
+	return has || CTL_REFUSE(ret_error, "wrong-state",
+				 "volume %s is not marked, because %s is empty on this node: mount "
+				 "the shared storage here, or use --force if the volume is empty",
+				 field_text(volume, "name"), field_text(volume, "target"));
+}
+
 static bool may_mark(struct ctl *ctl, const json_t *volume, bool force, struct ctl_error *ret_error)
 {
 	const char *name = field_text(volume, "name"), *target = field_text(volume, "target");
@@ -177,7 +195,7 @@ static bool may_mark(struct ctl *ctl, const json_t *volume, bool force, struct c
 				  name, target, strerror(errno), ctl_as_root());
 	if (force)
 		return true;
-	return has_all_disks(ctl, volume, ret_error) &&
+	return has_all_disks(ctl, volume, ret_error) && has_content(volume, ret_error) &&
 	       (!*field_text(volume, "mark") || others_lack_mark(ctl, volume, ret_error));
 }
 

@@ -137,8 +137,8 @@ static const struct cli_command commands[] = {
 		.args = { { "NAME", CLI_VOLUME, CLI_ONE } },
 		.options = {
 			{ "force", NULL,
-			  "mark this node's directory even if other nodes find the old mark, or "
-			  "disks of VMs are missing" },
+			  "mark this node's directory even if it is empty, lacks disks of VMs, or "
+			  "other nodes find the old mark" },
 			ONLY_PLAN,
 		},
 		.flags = CLI_CHANGES,

@@ -85,15 +85,14 @@ static uint32_t count_proofs(const char *volume, const char *prefix, bool remove
 	return n;
 }
 
-bool volume_mark_prove(const char *volume, const char *mark, uint32_t node, uint32_t nodes)
+bool volume_mark_prove(const char *volume, const char *proof, uint32_t node, uint32_t nodes,
+		       char ret_mark[VOLUME_MARK_SIZE])
 {
-	_cleanup_(freep) char *prefix = mem_printf(VOLUME_MARK_PREFIX "%s.node-", mark);
+	_cleanup_(freep) char *prefix = mem_printf(VOLUME_MARK_PREFIX "%s.node-", proof);
 	_cleanup_(freep) char *own = mem_printf("%s/%s%" PRIu32, volume, prefix, node);
-	_cleanup_(freep) char *path = mark_path(volume, mark);
 
-	if (volume_mark_find(volume, mark) < 0 &&
-	    ((access(own, F_OK) < 0 && create_empty(own) < 0) ||
-	     count_proofs(volume, prefix, false) < nodes || create_empty(path) < 0))
+	if ((access(own, F_OK) < 0 && create_empty(own) < 0) ||
+	    count_proofs(volume, prefix, false) < nodes || volume_mark_create(volume, ret_mark) < 0)
 		return false;
 	count_proofs(volume, prefix, true);
 	return true;

@@ -22,9 +22,10 @@ int volume_mark_create(const char *volume, char ret_mark[VOLUME_MARK_SIZE]);
 void volume_mark_remove(const char *volume, const char *mark);
 
 /*
- * Leaves a file of this node in the directory, and writes the mark once the files of that many
- * nodes are there. Returns whether the directory has the mark.
+ * Leaves a file of this node in the directory, under the name of the proof. Once the files of that
+ * many nodes are there, it replaces them by a new mark, and returns true.
  */
-bool volume_mark_prove(const char *volume, const char *mark, uint32_t node, uint32_t nodes);
+bool volume_mark_prove(const char *volume, const char *proof, uint32_t node, uint32_t nodes,
+		       char ret_mark[VOLUME_MARK_SIZE]);
 
 #endif

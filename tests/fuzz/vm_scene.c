@@ -181,6 +181,11 @@ void vm_facts_queue(struct agent *agent, bool fresh)
 {
 }
 
+bool vm_facts_lacks_mark(struct agent *agent, const char *file)
+{
+	return false;
+}
+
 void vm_facts_tell_lacks(struct agent *agent)
 {
 	(void)agent;

@@ -123,9 +123,7 @@ static void begin_copy(struct copy *copy)
 		return;
 	/* The node's facts are some seconds old, and the move ends by deleting the good image. */
 	if (vm_facts_lacks_mark(work->request->agent, move->to)) {
-		outcome_set(&copy->end, OUTCOME_REFUSED,
-			    "the volume that is to hold %s lacks its mark on this node: check that "
-			    "it is mounted", move->to);
+		outcome_set(&copy->end, OUTCOME_REFUSED, VM_LACKS_MARK, move->to);
 		return;
 	}
 	if (copy->kept->is_synchronous)

@@ -274,7 +274,7 @@ static void watch_domains(struct core *core, bool only_looks, Wire__Watch *watch
 static void watch_proof(const struct core *core, const Wire__Volume *volume, Wire__Watch *watch)
 {
 	uint32_t nodes = mark_provers(core->state, volume, core->node);
-	char mark[MARK_SIZE];
+	char name[MARK_SIZE];
 	Wire__MarkProof *proof;
 
 	if (!nodes)
@@ -282,7 +282,7 @@ static void watch_proof(const struct core *core, const Wire__Volume *volume, Wir
 	proof = wire_new(&wire__mark_proof__descriptor);
 	proof->volume = volume->id;
 	proof->nodes = nodes;
-	wire_set(&proof->mark, mark_to_prove(core->state, volume, mark));
+	wire_set(&proof->name, mark_proof_name(core->state, volume, name));
 	watch->proofs[watch->n_proofs++] = proof;
 }
 

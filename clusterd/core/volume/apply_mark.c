@@ -8,11 +8,16 @@
 #include "messages/volume.h"
 
 /* The mark becomes part of a file name on every node. */
+static bool is_well_formed(const char *mark)
+{
+	return strlen(mark) == MARK_DIGITS && strspn(mark, "0123456789abcdef") == MARK_DIGITS;
+}
+
 bool apply_mark_is_ok(struct apply *apply, const Wire__Volume *volume, const char *mark)
 {
 	if (!mark_is_for(volume))
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_MARK_NOT_FOR, volume->name);
-	else if (strlen(mark) != MARK_DIGITS || strspn(mark, "0123456789abcdef") != MARK_DIGITS)
+	else if (!is_well_formed(mark))
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_MARK_SYNTAX, volume->name);
 	else
 		return true;
@@ -29,14 +34,15 @@ bool apply_mark_set(struct apply *apply, Wire__Volume *volume, const char *value
 
 static void take_proven(struct apply *apply, const Wire__Volume *record, const char *reported)
 {
-	char mark[MARK_SIZE];
+	const char *mark = strchr(reported, '=');
+	char proof[MARK_SIZE];
 	Wire__Volume *volume;
 
-	if (!mark_is_awaited(record) ||
-	    strcmp(mark_to_prove(apply->state, record, mark), reported) != 0)
+	if (!mark_is_awaited(record) || !mark || !is_well_formed(mark + 1) ||
+	    strncmp(mark_proof_name(apply->state, record, proof), reported, MARK_DIGITS) != 0)
 		return;
 	volume = apply_edit_volume(apply, record->id);
-	record_text(&volume->mark, mark);
+	record_text(&volume->mark, mark + 1);
 	apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "storage", MSG_MARK_PROVEN, volume->name,
 		    volume->target, node_name(apply->state, apply->command->node));
 	apply_commit(apply, volume);

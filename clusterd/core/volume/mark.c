@@ -19,16 +19,16 @@ bool mark_is_awaited(const Wire__Volume *volume)
 	return mark_is_for(volume) && !volume->mark[0];
 }
 
-/* Another cluster, or this one before it was forced, may have left its own mark there. */
-char *mark_to_prove(const struct state *state, const Wire__Volume *volume,
-		    char ret_mark[MARK_SIZE])
+/* Another cluster, or this one before it was forced, may have left its own files there. */
+char *mark_proof_name(const struct state *state, const Wire__Volume *volume,
+		      char ret_name[MARK_SIZE])
 {
 	const char *uuid = state_cluster(state)->uuid;
 	uint64_t digest = digest_add_u64(digest_start(), digest_bytes(uuid, strlen(uuid)));
 
-	snprintf(ret_mark, MARK_SIZE, "%016" PRIx64,
+	snprintf(ret_name, MARK_SIZE, "%016" PRIx64,
 		 digest_finish(digest_add_u64(digest, volume->id)));
-	return ret_mark;
+	return ret_name;
 }
 
 /* Nodes that are off count, too: they may be the majority that has the real directory. */

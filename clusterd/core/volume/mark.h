@@ -9,9 +9,9 @@
  * No mark is ever written to two directories, so nodes that find it see the same files:
  *
  *   - volume add and volume mark write a random one on their node, and then put it on record.
- *   - A volume without a mark gets one where more than half of its nodes see each other's files.
- *     At most one directory can have such a majority. A node reports the mark, and that report puts
- *     it on record. Until then the volume is known by its path, as it is below feature level 4.
+ *   - A volume without a mark gets one by a proof. A node writes a random mark where it sees the
+ *     files of more than half of the volume's nodes, and reports it. The first such report puts its
+ *     mark on record. Until then the volume is known by its path, as it is below feature level 4.
  *
  * A node without the mark has not lost the volume (stranded.h): the mark may merely be deleted, and
  * that must not stop a guest. A backup store has a guard of its own (backup/store.h).
@@ -29,9 +29,9 @@ bool mark_is_for(const Wire__Volume *volume);
 /* Whether the volume is of that kind, and has none yet. */
 bool mark_is_awaited(const Wire__Volume *volume);
 
-/* The mark that the volume gets by a proof. Returns ret_mark. */
-char *mark_to_prove(const struct state *state, const Wire__Volume *volume,
-		    char ret_mark[MARK_SIZE]);
+/* The name of the files by which the nodes prove that they share the volume. Returns ret_name. */
+char *mark_proof_name(const struct state *state, const Wire__Volume *volume,
+		      char ret_name[MARK_SIZE]);
 /* How many nodes that proof takes; 0 if the node has no part in one. */
 uint32_t mark_provers(const struct state *state, const Wire__Volume *volume, uint32_t node);
 

@@ -17,6 +17,7 @@ refused 1 'already' ctl_on n1 volume add shared dir:/var/vms --declared-shared
 equal "marks after a refusal" 0 "$(marks)"
 done_ ctl_on n1 volume add vms dir:/var/vms --declared-shared
 until_true "n3 lacks the volume" is_missing_on n3
+refused 1 '/var/vms is empty on this node' ctl_on n3 volume mark vms
 mount_share n3
 until_true "all have the volume" is_missing_on ""
 add_on_share kept n2
@@ -41,6 +42,7 @@ for command in "vm add new --memory 64M --disk vms:16M --firmware bios" "vm disk
 done
 add_on_share other n1
 refused 1 'cannot access volume vms' ctl vm migrate other n2
+refused 1 'lacks its mark on this node' ctl vm migrate kept n1 --quick
 refused 1 'does not find /var/vms/(kept|other)/disk.raw' ctl_on n2 volume mark vms
 equal "files on the system disk of n2" "" "$(lab exec n2 find /var/vms -type f)"
 ticks_on kept

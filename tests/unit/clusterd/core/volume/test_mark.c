@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which mark of a directory volume gets on record, and when. */
+#include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/mark.h"
 #include "clusterd/core/volume/stranded.h"
@@ -7,6 +9,7 @@
 #include "tests/unit/unit.h"
 
 #define MARK "0123456789abcdef"
+#define OTHER "fedcba9876543210"
 #define INVALID WIRE__VERDICT__CODE__INVALID
 
 static const Wire__Volume *volume_of(const struct fixture *fixture, const char *name)
@@ -27,11 +30,12 @@ static void report(struct fixture *fixture, uint32_t node, Wire__NodeFacts *fact
 	CU_ASSERT_EQUAL(fixture_apply(fixture, node, 100 + node, &command), 0);
 }
 
-static void report_proven(struct fixture *fixture, char *mark)
+static void report_proven(struct fixture *fixture, const char *proof, const char *mark)
 {
+	_cleanup_(freep) char *told = mem_printf("%s=%s", proof, mark);
 	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
 
-	facts.proven_marks = &mark;
+	facts.proven_marks = &told;
 	facts.n_proven_marks = 1;
 	report(fixture, 3, &facts);
 }
@@ -99,14 +103,16 @@ static void test_waits_for_the_level(void)
 static void test_proof_marks_its_volume(void)
 {
 	struct fixture *fixture = begin(FEATURE_VOLUME_MARKS);
-	char mark[MARK_SIZE], foreign[] = MARK;
+	char proof[MARK_SIZE];
 
 	CU_ASSERT_EQUAL(fixture_add_volume(fixture, "two", "/v/two"), 0);
 	CU_ASSERT_EQUAL(mark_provers(fixture->state, volume_of(fixture, "one"), 1), 2);
-	report_proven(fixture, foreign);
+	mark_proof_name(fixture->state, volume_of(fixture, "one"), proof);
+	report_proven(fixture, OTHER, MARK);
+	report_proven(fixture, proof, "../x");
 	CU_ASSERT(mark_is_awaited(volume_of(fixture, "one")));
-	report_proven(fixture, mark_to_prove(fixture->state, volume_of(fixture, "one"), mark));
-	CU_ASSERT_STRING_EQUAL(volume_of(fixture, "one")->mark, mark);
+	report_proven(fixture, proof, MARK);
+	CU_ASSERT_STRING_EQUAL(volume_of(fixture, "one")->mark, MARK);
 	CU_ASSERT_EQUAL(mark_provers(fixture->state, volume_of(fixture, "one"), 1), 0);
 	CU_ASSERT(mark_is_awaited(volume_of(fixture, "two")));
 	fixture_free(fixture);
@@ -115,10 +121,11 @@ static void test_proof_marks_its_volume(void)
 static void test_late_proof_replaces_no_mark(void)
 {
 	struct fixture *fixture = begin(FEATURE_VOLUME_MARKS);
-	char mark[MARK_SIZE];
+	char proof[MARK_SIZE];
 
 	CU_ASSERT_EQUAL(set_mark(fixture, MARK), 0);
-	report_proven(fixture, mark_to_prove(fixture->state, volume_of(fixture, "one"), mark));
+	mark_proof_name(fixture->state, volume_of(fixture, "one"), proof);
+	report_proven(fixture, proof, OTHER);
 	CU_ASSERT_STRING_EQUAL(volume_of(fixture, "one")->mark, MARK);
 	fixture_free(fixture);
 }
