@@ -94,7 +94,15 @@ static int compare_entries(const FTSENT **a, const FTSENT **b)
 	return strverscmp((*a)->fts_name, (*b)->fts_name);
 }
 
-static bool list_files(const json_t *volume, const struct content_users *users, json_t *files)
+static bool names_other_files(const char *path)
+{
+	_cleanup_(argv_free) struct argv parts = { 0 };
+
+	return !content_parts_of(path, &parts) || parts.count;
+}
+
+static bool list_files(const json_t *volume, const struct content_users *users, bool is_search,
+		       json_t *files)
 {
 	char *const top[] = { (char *)field_text(volume, "target"), NULL };
 	FTS *tree = fts_open(top, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_XDEV | FTS_NOCHDIR,
@@ -106,14 +114,17 @@ static bool list_files(const json_t *volume, const struct content_users *users, 
 		return false;
 	while ((at = fts_read(tree)) && json_array_size(files) < CONTENT_FILES_MAX) {
 		const char *file = at->fts_path + strlen(*top);
+		bool is_printable = present_name_is_printable(file);
 
 		if (at->fts_level && (*at->fts_name == '.' || !strcmp(at->fts_name, "lost+"
 										    "found"))) {
 			fts_set(tree, at, FTS_SKIP);
 		} else if (at->fts_info == FTS_DNR || at->fts_info == FTS_ERR ||
-			   at->fts_level > CONTENT_DEPTH_MAX || !present_name_is_printable(file)) {
+			   (!is_search && (at->fts_level > CONTENT_DEPTH_MAX || !is_printable))) {
 			fts_set(tree, at, FTS_SKIP);
 			is_whole = false;
+		} else if (at->fts_info == FTS_F && !is_printable) {
+			is_whole &= !names_other_files(at->fts_path);
 		} else if (at->fts_info == FTS_F) {
 			json_array_append_new(files, content_describe(volume, file + (*file == '/'),
 								      at->fts_statp, users));
@@ -127,7 +138,12 @@ static bool list_files(const json_t *volume, const struct content_users *users, 
 bool content_list(const json_t *volume, const struct content_users *users, json_t *files)
 {
 	if (!volume_disk_is_for(volume))
-		return list_files(volume, users, files);
+		return list_files(volume, users, false, files);
 	list_devices(volume, users, files);
 	return true;
+}
+
+bool content_search(const json_t *volume, json_t *files)
+{
+	return list_files(volume, NULL, true, files);
 }

@@ -25,5 +25,10 @@ json_t *content_describe(const json_t *volume, const char *file, const struct st
 
 /* Appends the records of all files, sorted. False: a limit or an error has cut the list short. */
 bool content_list(const json_t *volume, const struct content_users *users, json_t *files);
+/*
+ * The same for a volume with files, at any depth and without their users. A file whose name cannot
+ * be printed is left out, and cuts the list short only if it may be built on another file.
+ */
+bool content_search(const json_t *volume, json_t *files);
 
 #endif

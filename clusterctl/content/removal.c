@@ -212,7 +212,7 @@ static bool are_no_base(const struct deletion *deletion, struct ctl_error *ret_e
 
 		if (volume_disk_is_for(volume) || !content_users_reach(&deletion->users, volume))
 			continue;
-		if (!content_list(volume, NULL, files) && first_image(deletion) &&
+		if (!content_search(volume, files) && first_image(deletion) &&
 		    !passes_doubt(deletion, "not-ready", first_image(deletion), doubt, ret_error))
 			return false;
 		json_array_foreach(files, i, file)

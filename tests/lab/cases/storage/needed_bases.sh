@@ -81,7 +81,7 @@ touch -d yesterday "$shared/maker/kept.qcow2"
 done_ ctl_on n1 vm remove maker --with-disks --yes
 equal "what is left of maker" kept.qcow2 "$(ls "$shared/maker")"
 
-note "an overlay that its VM calls raw, and one that cannot be listed"
+note "an overlay that its VM calls raw, one deep down, and one that cannot be listed"
 mkdir -p "$shared/mistyped" "$scratch/second/1/2/3/4/5/6/7"
 image n1 /clusterstorage/bases/hidden.qcow2
 image n1 /clusterstorage/mistyped/vda.qcow2 /clusterstorage/bases/hidden.qcow2
@@ -89,8 +89,10 @@ define mistyped raw /clusterstorage/mistyped/vda.qcow2
 refused 1 'has a qcow2 header that names it' ctl_on n1 image remove shared:bases/hidden.qcow2 --yes
 done_ ctl_on n1 vm remove mistyped --with-disks --yes
 image n1 "$scratch/second/1/2/3/4/5/6/7/deep.qcow2" /clusterstorage/bases/hidden.qcow2
+refused 1 'deep.qcow2 is built on' ctl_on n1 image remove shared:bases/hidden.qcow2 --yes
+mv "$scratch/second/1/2/3/4/5/6/7/deep.qcow2" "$scratch/second/"$'\xe4.qcow2'
 refused 1 'not all files of volume second can be listed' ctl_on n1 image remove shared:bases/hidden.qcow2 --yes
-rm -r "$scratch/second/1"
+echo 'no image' >"$scratch/second/"$'\xe4.qcow2'
 done_ ctl_on n1 image remove shared:bases/hidden.qcow2 --yes
 
 note "nobody can read the header"
