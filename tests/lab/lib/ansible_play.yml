@@ -68,6 +68,6 @@
       loop:
         - [vm, {name: web1, state: absent, force: true}]
         - [volume, {name: store, state: absent}]
-    - clusterd.cluster.vm: {name: "{{ item }}", state: absent, with_disks: true}
+    - clusterd.cluster.vm: {name: "{{ item }}", state: absent, with_disks: true, assume_unused: "{{ item == 'db1' }}"}
       loop: [db2, db1]
     - clusterd.cluster.setting: {name: vm.stop_timeout_s, value: default}

@@ -51,6 +51,7 @@ options:
   settings: {description: Settings as for C(clusterctl vm set). Others stay as they are., type: dict, default: {}}
   force: {description: Power the VM off without a shutdown., type: bool, default: false}
   with_disks: {description: C(absent) also deletes its disks., type: bool, default: false}
+  assume_unused: {description: I(with_disks) also deletes a disk whose users are not all known., type: bool, default: false}
 """
 
 EXAMPLES = """
@@ -89,6 +90,7 @@ OPTIONS = {
     "settings": {"type": "dict", "default": {}},
     "force": {"type": "bool", "default": False},
     "with_disks": {"type": "bool", "default": False},
+    "assume_unused": {"type": "bool", "default": False},
 }
 
 
@@ -182,7 +184,8 @@ def remove(task: Task, vm: Record) -> None:
             raise
     bring_to(task, vm, "stopped")
     if not task.checks or not vm["maybe"]:
-        task.run("vm remove", {"yes": True, "with-disks": task.params["with_disks"]}, task.name)
+        task.run("vm remove", {"yes": True, "with-disks": task.params["with_disks"],
+                               "assume-unused": task.params["assume_unused"]}, task.name)
     task.note("state", vm["state"], "absent")
 
 
