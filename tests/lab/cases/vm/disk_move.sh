@@ -6,7 +6,7 @@
 . "$lab_home/lib/steps.sh"
 name=stepper
 files() {
-	find "$lab_dir/shared/$name" "$second" -type f -printf '%p\n' |
+	find "$lab_dir/shared/$name" "$second" -type f -not -name '.clusterd-volume-*' -printf '%p\n' |
 		sed -E "s|.*/\.second/$name/|second:|; s|.*/||; s/\.[0-9a-f]{8}\./.N./" | sort | xargs
 }
 is_free() { [[ $(vm_of $name 'not d["disk_move"] and not d["op"] and not d["unused"]') == true ]]; }

@@ -44,7 +44,7 @@ takes_ms=$(last_operation_ms)
 
 die_in_turn 9
 
-equal "its images" 2 "$(find "$lab_dir/shared/$name" "$second" -type f | wc -l)"
+equal "its images" 2 "$(find "$lab_dir/shared/$name" "$second" -type f -not -name '.clusterd-volume-*' | wc -l)"
 equal "changes by other tools" 0 "$(count_events vm.change-adopted,vm.changed-outside)"
 for hit in "${!hits[@]}"; do echo "${hits[$hit]} times $hit"; done | sort -k 3
 note "$(last_step) steps and $(step_boots) boots, all true"

@@ -33,6 +33,7 @@
 	   "\",\"text\":\"" text "\"}")
 
 #define ADDS_V "{\"do\":\"command\",\"command\":{\"volume_add\":{\"volume\":{\"name\":\"v\"}}}}"
+#define AT_LEVEL_3 { "{\"do\":\"status\"}", { OK("{\"cluster\":{\"feature_level\":3}}") } }
 #define ADDS_VOLUME                                                                                \
 	{                                                                                          \
 		ADDS_V, {                                                                          \
@@ -179,7 +180,8 @@ static void test_volume_add(void)
 {
 	static const struct scene scenes[] = {
 		{ .line = "volume add v dir:/tmp --declared-shared",
-		  .script = { { "{\"do\":\"command\",\"command\":{\"volume_add\":{\"volume\":"
+		  .script = { AT_LEVEL_3,
+			      { "{\"do\":\"command\",\"command\":{\"volume_add\":{\"volume\":"
 				"{\"name\":\"v\",\"driver\":\"dir\",\"target\":\"/tmp\","
 				"\"declared_shared\":true}}}}",
 				{ OK("{\"record\":7}") } },
@@ -187,14 +189,15 @@ static void test_volume_add(void)
 		  .err = "v is added\n",
 		  .not_err = "Warning" },
 		{ .line = "volume add v dir:/tmp",
-		  .script = { ADDS_VOLUME, VOLUMES("[\"n2\",\"n3\"]"), VOLUMES("[\"n2\"]"),
+		  .script = { AT_LEVEL_3, ADDS_VOLUME, VOLUMES("[\"n2\",\"n3\"]"),
+			      VOLUMES("[\"n2\"]"),
 			      { "{\"do\":\"volumes\"}", { NO("denied", "not you") } } },
 		  .err = "v is added\nWarning: /tmp is missing or not writable on n2: VMs" },
 		{ .line = "volume add v dir:/tmp --no-wait",
-		  .script = { ADDS_VOLUME },
+		  .script = { AT_LEVEL_3, ADDS_VOLUME },
 		  .err = "v is added\n" },
 		{ .line = "volume add v dir:/tmp --json",
-		  .script = { ADDS_VOLUME, VOLUMES("[]") },
+		  .script = { AT_LEVEL_3, ADDS_VOLUME, VOLUMES("[]") },
 		  .out = "{\n  \"record\": 7,\n  \"missing_on\": []\n}\n",
 		  .err = "v is added\n" },
 		{ .line = "volume add v dir:/nonexistent/v",
