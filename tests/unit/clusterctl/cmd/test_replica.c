@@ -841,6 +841,7 @@ static void test_trial(void)
 	RUN("replica test web1", 0, "already exists");
 	CU_ASSERT(WAS_ASKED("vm_want") && !WAS_ASKED("vm-add"));
 	RUN("replica test web1 --same-network", 1, "another test is in progress");
+	put("@/says/jobs", "[]");
 	RUN("replica test-end web1-test --plan", 0, "web1-test would be powered off");
 	RUN("replica test-end web1", 0, "sda.raw is removed");
 	CU_ASSERT(WAS_ASKED("`force`:true,`name`:`web1-test`,`wanted`:`stopped`"));
