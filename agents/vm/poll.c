@@ -36,7 +36,7 @@ struct vm_sweep {
 	pthread_mutex_t lock; /* one sweep at a time */
 	atomic_bool queued;
 	atomic_uint report_ms;
-	uint64_t due_ms; /* of the main thread */
+	uint64_t queued_ms; /* when the last one was queued; of the main thread */
 	/* under lock */
 	struct usage_delta node;
 	struct node_waits waits;
@@ -474,9 +474,11 @@ void vm_sweep_check(struct agent *agent, uint64_t now_ms)
 	struct sweep_job *job;
 
 	every_ms = every_ms < SWEEP_MIN_MS ? SWEEP_MIN_MS : every_ms;
-	if (now_ms < sweep->due_ms || sweep->queued)
+	every_ms = every_ms < SWEEP_MS ? every_ms : SWEEP_MS;
+	/* A shorter interval holds at once, because the balancer's first window begins with it. */
+	if ((sweep->queued_ms && now_ms < sweep->queued_ms + every_ms) || sweep->queued)
 		return;
-	sweep->due_ms = now_ms + (every_ms < SWEEP_MS ? every_ms : SWEEP_MS);
+	sweep->queued_ms = now_ms;
 	sweep->queued = true;
 	job = mem_new(struct sweep_job);
 	*job = (struct sweep_job){

@@ -26,6 +26,8 @@ done_ ctl settings set balance.high_percent default
 note "a spike"
 await_boots
 start_loop steady
+# If the spike were in the only window that is known, it would count as a risk.
+until_true "the steady load is reported" load_is vm steady cpu '>= 800'
 pass_windows 1
 give_cpus n1 2
 done_ ctl settings set balance.mode automatic
