@@ -9,6 +9,8 @@ guests+=("$name")
 lab guest $name 320 tick.fill_mb=128 |
 	sed "s,<on_crash>destroy,<on_crash>preserve,; s,^ *<memballoon,<panic model='isa'/>&," >"$scratch/$name.xml"
 done_ ctl vm add "$scratch/$name.xml" --stopped
+# The steps move it between these two, also after the one in which it boots again.
+done_ ctl vm set $name owners=n2,n3
 start_on $name n2
 one_boot=$(boot $name)
 
