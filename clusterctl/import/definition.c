@@ -2,8 +2,6 @@
 /* vm import of a definition that another host's libvirt wrote. */
 #include "base/argv.h"
 #include "base/mem.h"
-#include "clusterctl/cli/subprocess.h"
-#include "clusterctl/cli/table.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/import/admission.h"
 #include "clusterctl/import/import.h"
@@ -15,7 +13,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -293,66 +290,6 @@ static bool copy_nvram(struct import *import, struct foreign *foreign, struct ct
 	return true;
 }
 
-/* ---- what libvirt says of it ---- */
-
-static bool write_for_libvirt(const struct foreign *foreign, int fd)
-{
-	_cleanup_(buf_free) struct buf text = { 0 };
-
-	domain_import_write_for_trial(foreign, &text);
-	return write(fd, text.data, text.len) == (ssize_t)text.len;
-}
-
-/*
- * Why this machine's libvirt cannot read it, for the caller to free; NULL: it can, or cannot be
- * asked. The test driver has the parser of the real one, and lives only in that virsh: it needs no
- * daemon, no disks and no rights. The definition may hold passwords, so it is in no file.
- */
-static char *libvirt_objection(const struct foreign *foreign)
-{
-	static const char failed[] = "error: Failed to define domain", cause[] = "\nerror: ";
-	_cleanup_(subprocess_free) struct subprocess tool = { .limits = { .time_ms = 30000 } };
-	int fd = subprocess_is_there("virsh") ? memfd_create("definition", MFD_CLOEXEC) : -1;
-	const char *said = NULL;
-	_cleanup_(freep) char *line = NULL;
-
-	if (fd < 0)
-		return NULL;
-	argv_add_all(&tool.words, "env", "LC_ALL=C", "virsh", "-q", "-c", "test:///default",
-		     "define", NULL);
-	argv_addf(&tool.words, "/proc/%d/fd/%d", (int)getpid(), fd);
-	if (write_for_libvirt(foreign, fd) && subprocess_run(&tool) == -ECHILD)
-		said = strstr(buf_str(&tool.err), failed);
-	close(fd);
-	said = said ? strstr(said, cause) : NULL;
-	if (!said)
-		return NULL;
-	said += strlen(cause);
-	line = mem_printf("%.*s", (int)strcspn(said, "\n"), said);
-	return table_clean(line);
-}
-
-/* Another node may have a newer libvirt, so --stopped gets past it. */
-static bool libvirt_reads(const struct import *import, struct ctl_error *ret_error)
-{
-	_cleanup_(domain_import_freep) struct foreign *foreign = NULL;
-	_cleanup_(freep) char *objection = NULL;
-	char why[DOMAIN_WHY_SIZE];
-
-	if (domain_import_read(import->xml, strlen(import->xml), &foreign, why, sizeof(why)) == 0)
-		objection = libvirt_objection(foreign);
-	if (!objection)
-		return true;
-	if (cli_has(import->call, "stopped") || cli_has(import->call, "print")) {
-		ctl_say("Warning: libvirt on this node rejects the definition: %s", objection);
-		return true;
-	}
-	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
-				    "libvirt on this node rejects the definition (%s): fix the "
-				    "file, or import it with --stopped", objection);
-	return false;
-}
-
 /* ---- the whole ---- */
 
 /* A kernel that is here under that name is taken to be on all nodes. */
@@ -468,8 +405,7 @@ int import_definition(struct import *import, const char *path, const char *xml)
 	import->xml = buf_steal_str(&text);
 	if (!definition_admit(import, foreign, xml, &said, &error))
 		return ctl_fail(import->ctl, &error);
-	if (import->has_place &&
-	    (!import_check_definition(import, &error) || !libvirt_reads(import, &error)))
+	if (import->has_place && !import_check_definition(import, &error))
 		return ctl_fail(import->ctl, &error);
 	return import_carry_out(import);
 }

@@ -459,3 +459,13 @@ bool text_list_has(const char *list, const char *word)
 	}
 	return false;
 }
+
+bool text_words_have(const char *words, const char *word)
+{
+	size_t len = strlen(word);
+
+	for (const char *at = words; len && (at = strstr(at, word)) != NULL; at += len)
+		if ((at == words || at[-1] == ' ') && (at[len] == ' ' || !at[len]))
+			return true;
+	return false;
+}

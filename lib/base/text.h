@@ -80,5 +80,7 @@ bool text_begins_with_any(const char *text, const char *const *prefixes);
 
 /* Whether a list with commas, such as "vda,vdb", has that word. */
 bool text_list_has(const char *list, const char *word);
+/* The same for words with a space between them. */
+bool text_words_have(const char *words, const char *word);
 
 #endif

@@ -105,21 +105,6 @@ void domain_import_write(const struct foreign *foreign, struct buf *out)
 	dom_write(foreign->root, out);
 }
 
-void domain_import_write_for_trial(const struct foreign *foreign, struct buf *out)
-{
-	_cleanup_(dom_freep) xmlDoc *doc = xmlCopyDoc(foreign->doc, 1);
-	struct foreign copy = { .doc = doc, .root = xmlDocGetRootElement(doc) };
-	xmlNode *devices = dom_child(copy.root, "devices"), *usb = dom_child(devices, "controller");
-
-	domain_import_rename(&copy, "imported");
-	canonical_settle_firmware(copy.root);
-	while (usb && !dom_attr_is(usb, "type", "usb"))
-		usb = dom_next(usb, "controller");
-	if (devices && !usb)
-		dom_set_attr(dom_add_first(devices, "controller"), "type", "usb");
-	domain_import_write(&copy, out);
-}
-
 /* ---------------------------------------------------------------- changes that are asked for */
 
 const char *domain_import_name(const struct foreign *foreign)
@@ -351,20 +336,10 @@ static void adapt_arch(struct import_context *import_context)
 }
 
 /* Is it one of the words? */
-static bool words_contain(const char *words, const char *word)
-{
-	size_t len = strlen(word);
-
-	for (const char *at = words; len && (at = strstr(at, word)) != NULL; at += len)
-		if ((at == words || at[-1] == ' ') && (at[len] == ' ' || !at[len]))
-			return true;
-	return false;
-}
-
 static bool known_everywhere(const struct import_target *home, const char *machine)
 {
 	for (size_t i = 0; i < home->machines_n; i++)
-		if (!words_contain(home->machines[i], machine))
+		if (!text_words_have(home->machines[i], machine))
 			return false;
 	return true;
 }
@@ -671,7 +646,7 @@ void domain_import_adapt(struct foreign *foreign, const struct import_target *ho
 static bool known_somewhere(const struct import_target *home, const char *machine)
 {
 	for (size_t i = 0; i < home->machines_n; i++)
-		if (words_contain(home->machines[i], machine))
+		if (text_words_have(home->machines[i], machine))
 			return true;
 	return home->machines_n == 0;
 }

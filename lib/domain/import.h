@@ -138,10 +138,5 @@ void domain_import_move_nvram(struct foreign *foreign, const char *path, bool as
 bool domain_import_loses_tpm(const struct foreign *foreign);
 
 void domain_import_write(const struct foreign *foreign, struct buf *out);
-/*
- * The same for libvirt's test driver, which has a domain called test already, and does not add a
- * USB controller as the driver for QEMU does.
- */
-void domain_import_write_for_trial(const struct foreign *foreign, struct buf *out);
 
 #endif

@@ -89,6 +89,10 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/key_value.h \
 	%D%/lifecycle.c \
 	%D%/lifecycle.h \
+	%D%/former.c \
+	%D%/former.h \
+	%D%/trial.c \
+	%D%/trial.h \
 	%D%/pinned_cpus.c \
 	%D%/pinned_cpus.h \
 	%D%/prerequisites.c \
@@ -141,6 +145,7 @@ EXTRA_DIST += \
 
 unit_tests += \
 	tests/unit/domain/test_boot_medium \
+	tests/unit/domain/test_trial \
 	tests/unit/domain/test_fixed_ports \
 	tests/unit/domain/test_screen \
 	tests/unit/domain/test_redact \

@@ -21,8 +21,7 @@ static bool cpuset_take_number(const char **text, unsigned long *ret)
 	return true;
 }
 
-/* Adds "0-7,^3,12", which counts from left to right. A text that libvirt rejects adds nothing. */
-static void cpuset_add(const char *text, uint64_t all[PINNED_WORDS])
+void pinned_cpus_add(const char *text, uint64_t all[PINNED_WORDS])
 {
 	uint64_t set[PINNED_WORDS] = { 0 };
 
@@ -71,12 +70,12 @@ void pinned_cpus_read(const xmlNode *domain, Wire__Essence *essence)
 		if (text_parse_uint(dom_attr(pin, "vcpu") ?: "", 0, essence->vcpus - 1,
 				    &number) < 0)
 			continue;
-		cpuset_add(dom_attr(pin, "cpuset"), all);
+		pinned_cpus_add(dom_attr(pin, "cpuset"), all);
 		pinned++;
 	}
 	/* That set is for the vCPUs without a pin of their own, unless numad places them. */
 	if (pinned < essence->vcpus && !dom_attr_is(vcpu, "placement", "auto"))
-		cpuset_add(dom_attr(vcpu, "cpuset"), all);
+		pinned_cpus_add(dom_attr(vcpu, "cpuset"), all);
 	pinned_cpus_set(essence, all, PINNED_WORDS);
 }
 

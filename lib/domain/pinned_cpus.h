@@ -14,6 +14,9 @@
 
 enum { PINNED_WORDS = 64 };	/* of 64 CPUs each; higher CPUs are ignored */
 
+/* Adds "0-7,^3,12", which counts from left to right. A text that libvirt rejects adds nothing. */
+void pinned_cpus_add(const char *text, uint64_t all[PINNED_WORDS]);
+
 /* Sets Essence.pinned_cpus. The essence must have its vCPUs already. */
 void pinned_cpus_read(const xmlNode *domain, Wire__Essence *essence);
 void pinned_cpus_set(Wire__Essence *essence, const uint64_t *words, size_t n);

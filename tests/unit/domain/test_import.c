@@ -554,39 +554,6 @@ static void test_copy_suits(void)
 	}
 }
 
-/* The test driver must not refuse what the one for QEMU takes. */
-static void test_trial(void)
-{
-	_cleanup_(domain_import_freep) struct foreign *bare =
-		read_ok("<domain><name>test</name><devices><redirdev/></devices></domain>");
-	_cleanup_(domain_import_freep) struct foreign *none =
-		read_ok(DEVICES("<controller type='scsi'/><controller type='usb' model='none'/>"));
-	_cleanup_(buf_free) struct buf trial = { 0 }, real = { 0 }, without = { 0 };
-
-	domain_import_write_for_trial(bare, &trial);
-	CU_ASSERT_PTR_NULL(strstr(buf_str(&trial), "<name>test<"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&trial), "<controller type=\"usb\"/>"));
-	domain_import_write(bare, &real);
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&real), "<name>test<"));
-	CU_ASSERT_PTR_NULL(strstr(buf_str(&real), "controller"));
-	domain_import_write_for_trial(none, &without);
-	CU_ASSERT_PTR_NULL(strstr(buf_str(&without), "<controller type=\"usb\"/>"));
-}
-
-/* Nor what a start leaves out. */
-static void test_trial_firmware(void)
-{
-	_cleanup_(domain_import_freep) struct foreign *foreign = read_ok(
-		"<domain><name>a</name><os firmware='efi'><firmware>"
-		"<feature enabled='no' name='secure-boot'/></firmware>"
-		"<loader readonly='yes' type='pflash'>/fw.fd</loader></os></domain>");
-	_cleanup_(buf_free) struct buf trial = { 0 };
-
-	domain_import_write_for_trial(foreign, &trial);
-	CU_ASSERT_PTR_NULL(strstr(buf_str(&trial), "firmware"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(buf_str(&trial), ">/fw.fd</loader>"));
-}
-
 static void test_refused(void)
 {
 	struct foreign *foreign = NULL;
@@ -632,5 +599,4 @@ UNIT_MAIN("domain/import", { "timers", test_timers }, { "too deep", test_too_dee
 	  { "kernel", test_kernel },
 	  { "wrapped disks", test_wrapped },
 	  { "copy suits", test_copy_suits },
-	  { "trial", test_trial }, { "trial firmware", test_trial_firmware },
 	  { "refused", test_refused })
