@@ -111,6 +111,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/host_resources.h \
 	%D%/vm/image_files.c \
 	%D%/vm/image_files.h \
+	%D%/vm/definition_trial.c \
+	%D%/vm/definition_trial.h \
 	%D%/vm/image_headers.c \
 	%D%/vm/image_headers.h \
 	%D%/vm/image_owner.c \

@@ -119,6 +119,12 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/derived_state.h \
 	%D%/control/disk_users.c \
 	%D%/control/disk_users.h \
+	%D%/control/trial/change.c \
+	%D%/control/trial/change.h \
+	%D%/control/trial/queue.c \
+	%D%/control/trial/queue.h \
+	%D%/control/trial/round.c \
+	%D%/control/trial/round.h \
 	%D%/control/drain_progress.c \
 	%D%/control/drain_progress.h \
 	%D%/control/read_survives.c \

@@ -2,8 +2,8 @@
 /*
  * clusterd-agent-probe --state-dir DIR: looks once into what the daemon asks for on descriptor 3,
  * what this node is or how it reaches the others, whether two names are one disk here, or what a
- * log or the header of an image says, reports it, and ends. With --tell it writes its findings to
- * stdout, for people.
+ * log or the header of an image says, or whether a definition could start, reports it, and ends.
+ * With --tell it writes its findings to stdout, for people.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -14,6 +14,7 @@
 
 #include "agents/common/serve.h"
 #include "agents/probe/log_part.h"
+#include "agents/vm/definition_trial.h"
 #include "agents/vm/image_headers.h"
 #include "agents/vm/same_disk.h"
 #include "base/cleanup.h"
@@ -23,6 +24,7 @@
 #include "wire/limits.h"
 #include "wire/message.h"
 #include "wire/schema.pb-c.h"
+#include "wire/utf8.h"
 
 /* Never freed: a thread that still looks up a name reads it until the process is gone. */
 static const struct probe_peer *peers_of(const Wire__Survey *request)
@@ -197,6 +199,19 @@ static int answer_same_disk(struct channel *channel, uint64_t id, const Wire__Sa
 	return channel_send(channel, FRAME_AGENT_REPLY, id, &reply.base);
 }
 
+static int answer_trial(struct channel *channel, uint64_t id, const Wire__Trial *request)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *line = NULL;
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+
+	reply.code = trial_run(request, &why);
+	reply.text = line = mem_strndup(buf_str(&why), WIRE_STRING_MAX);
+	wire_text_repair(line);
+	wire_text_line(line);
+	return channel_send(channel, FRAME_AGENT_REPLY, id, &reply.base);
+}
+
 /* The daemon ends this process when it has all the answers that it needs. */
 static int probe_request_answer(struct channel *channel, uint64_t id,
 				const Wire__AgentRequest *request, void *context)
@@ -209,6 +224,8 @@ static int probe_request_answer(struct channel *channel, uint64_t id,
 
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_SAME_DISK)
 		return answer_same_disk(channel, id, request->same_disk);
+	if (request->body_case == WIRE__AGENT_REQUEST__BODY_TRIAL)
+		return answer_trial(channel, id, request->trial);
 	if (request->body_case != WIRE__AGENT_REQUEST__BODY_SURVEY)
 		return 0;
 	if (survey->subject == WIRE__SURVEY__SUBJECT__HOST)

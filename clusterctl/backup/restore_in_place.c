@@ -401,9 +401,9 @@ static bool send_edit(const struct in_place *place, bool is_plan, json_t **ret_v
 	_cleanup_(freep) char *trial = is_plan ? restore_devices_leave_out(place->restore) : NULL;
 
 	return ctl_change(import->ctl,
-			  json_pack("{s:s,s:s,s:s,s:O*,s:o*}", "do", "vm-edit", "name",
+			  json_pack("{s:s,s:s,s:s,s:O*,s:o*,s:b}", "do", "vm-edit", "name",
 				    import->name, "xml", trial ? trial : import->xml, "digest",
-				    digest, "plan", is_plan ? json_true() : NULL),
+				    digest, "plan", is_plan ? json_true() : NULL, "strict", false),
 			  ret_verdict, ret_error);
 }
 

@@ -197,9 +197,9 @@ static bool send_definition(const struct restore *restore, const json_t *vm, boo
 	_cleanup_(json_decrefp) json_t *verdict = NULL;
 
 	return ctl_change(import->ctl,
-			  json_pack("{s:s,s:s,s:s,s:O*,s:o*}", "do", "vm-edit", "name",
+			  json_pack("{s:s,s:s,s:s,s:O*,s:o*,s:b}", "do", "vm-edit", "name",
 				    import->name, "xml", trial ? trial : import->xml, "digest",
-				    digest, "plan", is_plan ? json_true() : NULL),
+				    digest, "plan", is_plan ? json_true() : NULL, "strict", false),
 			  &verdict, ret_error);
 }
 

@@ -774,7 +774,9 @@ static const struct cli_command commands[] = {
 		.run = cmd_vm_discard_edit,
 		.brief = "discard changes that are pending for a VM's next start",
 		.help = "Resets a VM's definition to the one that it is currently running with. "
-			"The guest is not affected, and no file is deleted.",
+			"A VM that is not running gets the hardware with which it last ran, and "
+			"keeps its present disks. The guest is not affected, and no file is "
+			"deleted.",
 		.example = "  clusterctl vm discard-edit web1",
 	},
 	{

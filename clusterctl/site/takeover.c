@@ -303,6 +303,7 @@ static bool send_definition(const struct takeover *takeover, bool is_plan,
 						   json_object_get(essence, "digest"))
 				       : arrival_request(&takeover->arrival);
 
+	json_object_set_new(request, "strict", json_false());
 	if (is_plan)
 		json_object_set_new(request, "plan", json_true());
 	/* A switch learns so that the VM would find no place, before it stops the VM. */

@@ -46,6 +46,7 @@ static json_t *request_add(const struct spec_run *run, bool is_plan)
 			  field_true(plan->after, "ha"), "template",
 			  field_true(plan->after, "template"), "set",
 			  spec_settings_changes(base, plan->after), "plan", is_plan);
+	json_object_set_new(request, "strict", json_true());
 	if (plan->clone)
 		json_object_update(request, clone_draft(plan->clone).keys);
 	return request;

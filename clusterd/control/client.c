@@ -72,12 +72,14 @@ void control_client_drop(struct client *client)
 	if (client->state == COPYING)
 		store_backup_cancel(client->operator->store);
 	disk_users_forget(client->operator->disk_users, client);
+	change_trial_free(steal_ptr(client->trial));
 	qb_loop_poll_del(client->operator->runtime->loop, client->fd);
 	runtime_close_fd(&client->fd);
 }
 
 static void forget_change(struct client *client)
 {
+	change_trial_free(steal_ptr(client->trial));
 	wire_free(client->command);
 	client->command = NULL;
 	json_decref(client->request);
@@ -469,6 +471,28 @@ static int rename_disks(struct client *client, const struct disk_users_answer *a
 	return 0;
 }
 
+static void on_tried(void *context, const char *refusal, const char *warning)
+{
+	struct client *client = context;
+
+	if (warning)
+		client_warn(client, "%s", warning);
+	if (refusal)
+		control_client_refuse(client, "invalid", "%s", refusal);
+	else
+		hand_in(client);
+}
+
+static void try_and_hand_in(struct client *client)
+{
+	struct control *operator= client->operator;
+
+	client->trial = change_trial_begin(operator->trials, core_state(operator->core),
+					   client->command, client->request, on_tried, client);
+	if (!client->trial)
+		hand_in(client);
+}
+
 static void on_disks_known(void *context, const struct disk_users_answer *answer)
 {
 	struct client *client = context;
@@ -483,7 +507,7 @@ static void on_disks_known(void *context, const struct disk_users_answer *answer
 	if (answer->names_n && rename_disks(client, answer, &refusal) < 0)
 		send_refusal(client, &refusal, NULL);
 	else
-		hand_in(client);
+		try_and_hand_in(client);
 }
 
 static void begin_change(struct client *client, const json_t *request)
@@ -510,11 +534,11 @@ static void begin_change(struct client *client, const json_t *request)
 	client->plan = json_is_true(json_object_get(request, "plan"));
 	control_client_set_state(client, WAITING);
 	control_client_listen(client);
-	if (disk_users_ask(operator->disk_users, core_state(operator->core), operator->node,
-			   client->command, on_disks_known, client))
+	if (command_given_definition(client->command).essence)
 		client->request = json_incref((json_t *)request);
-	else
-		hand_in(client);
+	if (!disk_users_ask(operator->disk_users, core_state(operator->core), operator->node,
+			    client->command, on_disks_known, client))
+		try_and_hand_in(client);
 }
 
 static json_t *warnings_of(const struct client *client, const Wire__Verdict *verdict)

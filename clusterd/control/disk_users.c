@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/agent_process.h"
+#include "clusterd/control/command/command.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/log.h"
 #include "domain/hardware.h"
@@ -93,23 +94,6 @@ void disk_users_forget(struct disk_users *users, const void *context)
 }
 
 /* ---------------------------------------------------------------- which disks */
-
-static const Wire__Essence *essence_of(const Wire__Command *command, const char **ret_name)
-{
-	switch (command->body_case) {
-	case WIRE__COMMAND__BODY_VM_ADD:
-		*ret_name = command->vm_add->vm->name;
-		return command->vm_add->vm->essence;
-	case WIRE__COMMAND__BODY_VM_EDIT:
-		*ret_name = command->vm_edit->name;
-		return command->vm_edit->essence;
-	case WIRE__COMMAND__BODY_VM_CHANGE:
-		*ret_name = command->vm_change->name;
-		return command->vm_change->essence;
-	default:
-		return NULL;
-	}
-}
 
 static bool has_so(const Wire__Essence *essence, const Wire__Disk *disk)
 {
@@ -212,9 +196,9 @@ static void collect_for(struct question *question, const Wire__Disk *disk,
 /* Only for disks that the VM gains; its present ones were checked before. */
 static void question_collect_pairs(struct question *question, const struct state *state)
 {
-	const char *name = "";
-	const Wire__Essence *wanted = essence_of(question->command, &name);
-	const Wire__Vm *own = state_vm_named(state, name);
+	const struct given_definition given = command_given_definition(question->command);
+	const Wire__Essence *wanted = given.essence;
+	const Wire__Vm *own = state_vm_named(state, given.name);
 
 	for (size_t d = 0; wanted && d < wanted->n_disks; d++) {
 		const Wire__Disk *disk = wanted->disks[d];
@@ -284,10 +268,9 @@ static int question_send_page(struct question *question)
 
 static void question_refuse(struct question *question, const struct pair *pair)
 {
-	const char *name = "";
+	const char *name = command_given_definition(question->command).name;
 	char why[WHY_SIZE];
 
-	essence_of(question->command, &name);
 	if (!*pair->vm)
 		snprintf(why, sizeof(why), MSG_VM_SAME_DISK, pair->disk, pair->other);
 	else if (pair->is_below)
@@ -384,11 +367,10 @@ static void on_no_process(void *context)
 bool disk_users_ask(struct disk_users *users, const struct state *state, uint32_t node,
 		    const Wire__Command *command, disk_users_fn *done, void *context)
 {
-	const char *name;
 	struct question *question;
 	bool begun;
 
-	if (!users || !essence_of(command, &name))
+	if (!users || !command_given_definition(command).essence)
 		return false;
 	question = mem_new(struct question);
 	question->users = users;

@@ -24,6 +24,8 @@
 #include "clusterd/control/read.h"
 #include "clusterd/control/socket.h"
 #include "clusterd/control/tally.h"
+#include "clusterd/control/trial/change.h"
+#include "clusterd/control/trial/round.h"
 #include "clusterd/control/usage_counters.h"
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/unix_socket.h"
@@ -31,7 +33,7 @@
 /*
  *   IDLE --question--> READING --last page--> IDLE
  *   IDLE --change--> WAITING --answer or time--> IDLE
- *		with its disks looked at first (disk_users.h)
+ *		with its disks looked at (disk_users.h) and its definition tried first
  *   IDLE --backup--> COPYING --made, failed or time--> IDLE
  */
 enum client_state { IDLE, READING, WAITING, COPYING };
@@ -54,7 +56,8 @@ struct client {
 	} large;
 	uint64_t tag;			/* of the change it waits for; 0: it is not handed in yet */
 	Wire__Command *command;		/* that change until then */
-	json_t *request;		/* … as it was asked for; NULL: no disk check */
+	json_t *request;		/* … as it was asked for; NULL: it has no definition */
+	struct change_trial *trial;	/* of that definition; or NULL */
 	bool plan;			/* it is only to be judged */
 	json_t *warnings;		/* sent with its answer; NULL: none */
 	char *unsent;			/* one record that did not fit into the socket */
@@ -84,6 +87,8 @@ struct control {
 	uint64_t next_tag;
 	struct runtime_timer check_timer;
 	struct disk_users *disk_users;	/* NULL: disks are not checked */
+	struct trial_queue *trials;	/* NULL: definitions are not tried */
+	struct trial_rounds *trial_rounds;
 	struct rate_limit turns;	/* of strangers */
 	struct runtime_timer turn_timer;
 	struct rate_limit denials;	/* in the log */

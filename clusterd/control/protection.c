@@ -16,6 +16,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/vm/objections.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "domain/volume_path.h"
@@ -541,7 +542,8 @@ static bool has_failover_target(const struct view_source *source, const Wire__Vm
 		    !vm_allows_node(vm, (uint32_t)node->id))
 			continue;
 		blocked = place_start_blocked(state, source->standing.ready, vm, node, room,
-					      sizeof(room));
+					      sizeof(room))
+				  ?: objection_to_start(vm, node, room, sizeof(room));
 		if (!blocked) {
 			ret_why[0] = '\0';
 			return true;

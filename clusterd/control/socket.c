@@ -99,6 +99,7 @@ void control_stepped(struct control *operator)
 	for (uint64_t gone = operator->members & ~standing.members; gone; gone &= gone - 1)
 		operator->unseen_ms[__builtin_ctzll(gone)] = clock_wall_ms();
 	operator->members = standing.members;
+	trial_rounds_stepped(operator->trial_rounds, &standing);
 	helpers_want_notifier(operator->helpers, outside_outbox(core_state(operator->core)));
 	if (feature_level(core_state(operator->core)) >= FEATURE_REKEY)
 		helpers_tend_keys(operator->helpers, operator->config.secret_key,
@@ -345,8 +346,10 @@ int control_new(const struct runtime *runtime, const struct control_config *conf
 			    strerror(-error));
 	operator->overview = overview_new();
 	operator->tally.since_ms = clock_wall_ms();
-	if (config->agent_dir)
+	if (config->agent_dir) {
 		operator->helpers = helpers_new(runtime, config->agent_dir, operator->path);
+		operator->trials = trial_queue_new(runtime, config->agent_dir, config->libvirt_uri);
+	}
 	*ret = operator;
 	return 0;
 }
@@ -355,6 +358,10 @@ void control_set_core(struct control *operator, const struct core * core, uint32
 {
 	operator->core = core;
 	operator->node = node;
+	trial_rounds_free(steal_ptr(operator->trial_rounds));
+	if (operator->trials)
+		operator->trial_rounds = trial_rounds_new(operator->runtime, operator->trials, core,
+							  node, operator->config.boot_id);
 	runtime_timer_arm(operator->runtime, &operator->sample_timer, SAMPLE_MS, on_sample,
 			  operator);
 }
@@ -382,6 +389,8 @@ void control_free(struct control *operator)
 		control_client_free(client);
 	}
 	disk_users_free(operator->disk_users);
+	trial_rounds_free(operator->trial_rounds);
+	trial_queue_free(operator->trials);
 	helpers_free(operator->helpers);
 	overview_free(operator->overview);
 	outlook_free(&operator->outlook);

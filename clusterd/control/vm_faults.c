@@ -12,12 +12,14 @@
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/follow.h"
 #include "clusterd/core/vm/mtu.h"
+#include "clusterd/core/vm/objections.h"
 #include "clusterd/core/vm/pins.h"
 #include "clusterd/core/vm/revision.h"
 #include "domain/boot_medium.h"
 #include "domain/pinned_cpus.h"
 #include "messages/arbiter.h"
 #include "messages/judge.h"
+#include "messages/trial.h"
 #include "messages/tuning.h"
 
 enum {
@@ -229,6 +231,23 @@ char *vm_faults_warning_of(const struct state *state, const Wire__Command *comma
 	return memory_warning(state, command) ?: vm ? preference_warning(state, vm, set) : NULL;
 }
 
+static void warn_of_definition(const struct state *state, const Wire__Vm *vm, json_t *list)
+{
+	const Wire__Node *node = objection_first_node(state, vm->id);
+	char text[JUDGE_WHY_SIZE];
+
+	if (node) {
+		record_linef(text, sizeof(text), MSG_TRIAL_FOUND, node->name,
+			     objection_listed(node, vm->id)->why);
+		json_array_append_new(list, view_text(text));
+	}
+	if (vm->former_xml[0] && (node || vm->failed_nodes || vm->unfit_nodes ||
+				  vm->phase == WIRE__VM__PHASE__FAILED)) {
+		record_linef(text, sizeof(text), MSG_TRIAL_FORMER_KEPT, vm->name);
+		json_array_append_new(list, view_text(text));
+	}
+}
+
 void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
 {
 	_cleanup_(freep) char *preference = preference_warning(state, vm, NULL);
@@ -239,6 +258,7 @@ void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
 		json_array_append_new(list, view_text(text));
 	if (!vm->no_ha && needed_files_outside(state, vm, text, sizeof(text)))
 		json_array_append_new(list, view_text(text));
+	warn_of_definition(state, vm, list);
 	if (preference)
 		json_array_append_new(list, view_text(preference));
 }

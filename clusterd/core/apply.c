@@ -109,6 +109,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_REKEY_REPORT] = apply_rekey_report,
 	[WIRE__COMMAND__BODY_CERTIFICATE_REPORT] = apply_certificate_report,
 	[WIRE__COMMAND__BODY_NODE_STRANDED] = apply_node_stranded,
+	[WIRE__COMMAND__BODY_OBJECTIONS] = apply_objections,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SET] = apply_self_fence_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SILENT] = apply_self_fence_silent,
 	[WIRE__COMMAND__BODY_NODE_ADD] = apply_node_add,
@@ -410,6 +411,9 @@ void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next)
 	}
 	if (vm->phase == WIRE__VM__PHASE__STARTING && apply_has(apply, FEATURE_UPTIME))
 		vm->booted_ms = apply->command->time_ms;
+	if (vm->phase == WIRE__VM__PHASE__STARTING && next == VM_PHASE_RUN &&
+	    !vm->pending_restart && !vm->parked)
+		apply_former_drop(vm);
 	vm_from_op(vm, &op);
 	vm->since_ms = apply->command->time_ms;
 	if (!vm_phase_moving(next))

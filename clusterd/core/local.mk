@@ -285,6 +285,10 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/leader_way_on.c \
 	%D%/vm/pending_disks.c \
 	%D%/vm/pending_disks.h \
+	%D%/vm/apply_former.c \
+	%D%/vm/apply_objections.c \
+	%D%/vm/objections.c \
+	%D%/vm/objections.h \
 	%D%/vm/pins.c \
 	%D%/vm/pins.h \
 	%D%/vm/way_on.h \
@@ -420,6 +424,8 @@ tests_unit_clusterd_core_vm_test_drain_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_passing_disks
 unit_tests += tests/unit/clusterd/core/vm/test_tuning
 tests_unit_clusterd_core_vm_test_tuning_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_objections
+tests_unit_clusterd_core_vm_test_objections_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_pending_edit
 tests_unit_clusterd_core_vm_test_pending_edit_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_cluster_clock

@@ -61,6 +61,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/spec.h \
 	%D%/device_call.def \
 	%D%/device_call.h \
+	%D%/trial.def \
+	%D%/trial.h \
 	%D%/tuning.def \
 	%D%/tuning.h \
 	%D%/vm.def \

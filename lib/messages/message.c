@@ -28,6 +28,7 @@
 #include "messages/spec.h"
 #include "messages/stuck.h"
 #include "messages/survive.h"
+#include "messages/trial.h"
 #include "messages/tuning.h"
 #include "messages/vm.h"
 #include "messages/volume.h"

@@ -26,6 +26,8 @@ struct limit {
  */
 static const struct limit limits[] = {
 	{ "Vm", "xml", WIRE_XML_MAX, 0, true },
+	{ "Vm", "former_xml", WIRE_XML_MAX, 0, true },
+	{ "Trial", "xml", WIRE_XML_MAX, 0, true },
 	{ "VmEdit", "xml", WIRE_XML_MAX, 0, true },
 	{ "VmLive", "xml", WIRE_XML_MAX, 0, true },
 	{ "VmChange", "xml", WIRE_XML_MAX, 0, true },

@@ -27,6 +27,13 @@ struct command_source {
 
 bool command_knows(const char *verb);
 
+/* The definition that a command gives to a VM, borrowed. Without one, essence is NULL. */
+struct given_definition {
+	const char *name, *xml;
+	const Wire__Essence *essence;
+};
+struct given_definition command_given_definition(const Wire__Command *command);
+
 /*
  * -EINVAL with a refusal. The command is freed by wire_free(); it has no body if the request is a
  * repeat, for which the core has the answer.

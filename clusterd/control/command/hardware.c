@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/control/command/hardware.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/placement/needed_files.h"
+#include "domain/former.h"
 #include "messages/message.h"
+#include "messages/trial.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/vm_action.h"
@@ -155,6 +158,28 @@ static bool edit_avoids_loss(const struct state *state, const Wire__Vm *vm, char
 	return false;
 }
 
+/* No guest can say which definition it runs with, so the record has kept it. */
+static int return_to_former(struct hardware_change *changing)
+{
+	_cleanup_(domain_edit_freep) struct hardware *present = steal_ptr(changing->hardware);
+	const char *xml = changing->vm->former_xml;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(xml, strlen(xml), &changing->hardware, why, sizeof(why)) < 0)
+		return REFUSE(changing->builder, "invalid", "%s", why);
+	domain_former_take_data(changing->hardware, present);
+	changing->change->waits = changing->runs != NULL;
+	buf_append_str(&changing->text, MSG_TRIAL_RETURNED);
+	if (hardware_change_finish(changing) < 0)
+		return -EINVAL;
+	/* A guest keeps the devices that it has got while it ran. */
+	if (strcmp(changing->change->xml, changing->vm->xml) == 0 ||
+	    (changing->runs && changing->change->essence->digest != changing->runs->digest))
+		return REFUSE(changing->builder, "wrong-state", MSG_VM_NO_EDIT_WAITS,
+			      changing->vm->name);
+	return 0;
+}
+
 int command_discard_edit(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", NULL };
@@ -167,6 +192,8 @@ int command_discard_edit(struct command_builder *builder)
 		error = command_need_feature(builder, FEATURE_PENDING_EDITS);
 	if (error)
 		return error;
+	if (vm->former_xml[0] && !vm->image[0] && (!changing.runs || !vm->pending_restart))
+		return return_to_former(&changing);
 	if ((!changing.runs && !vm->image[0]) || !vm->pending_restart || !vm->live)
 		return REFUSE(builder, "wrong-state", MSG_VM_NO_EDIT_WAITS, vm->name);
 	if ((vm->phase != WIRE__VM__PHASE__RUN && !arbiter_has_vm(builder->source->state, vm)) ||

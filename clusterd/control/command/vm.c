@@ -262,18 +262,37 @@ static char *with_ports(const char *xml)
 	return buf_steal_str(&out);
 }
 
+struct given_definition command_given_definition(const Wire__Command *command)
+{
+	const Wire__Vm *added = command->body_case == WIRE__COMMAND__BODY_VM_ADD
+					? command->vm_add->vm
+					: NULL;
+
+	if (added)
+		return (struct given_definition){ added->name, added->xml, added->essence };
+	if (command->body_case == WIRE__COMMAND__BODY_VM_EDIT)
+		return (struct given_definition){ command->vm_edit->name, command->vm_edit->xml,
+						  command->vm_edit->essence };
+	if (command->body_case == WIRE__COMMAND__BODY_VM_CHANGE)
+		return (struct given_definition){ command->vm_change->name, command->vm_change->xml,
+						  command->vm_change->essence };
+	return (struct given_definition){ "", "", NULL };
+}
+
 int command_vm_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "xml", "wanted", "managed", "ha", "priority",
 					    "possible_owners", "preferred_owners",
 					    "stop_timeout_s", "apart", "spread", "together",
 					    "near", "after", "ready", "tags", "notes", "keep_names",
-					    "template", "clone_of", "os", "away", "set", NULL };
+					    "template", "clone_of", "os", "away", "set", "strict",
+					    NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *roomy = NULL;
 	Wire__VmAdd *add = wire_new(&wire__vm_add__descriptor);
 	char uuid[SHELL_UUID_SIZE];
 	bool keep_names = false;	/* for the code that renames disks (command/disk_name.h) */
+	bool is_strict = false;		/* for the trial (trial/change.h) */
 	const char *xml;
 	int error;
 
@@ -283,6 +302,8 @@ int command_vm_add(struct command_builder *builder)
 	error = command_only_keys(builder, keys);
 	if (!error)
 		error = command_take_bool(builder, "keep_names", &keep_names);
+	if (!error)
+		error = command_take_bool(builder, "strict", &is_strict);
 	if (!error)
 		error = take_vm_keys(builder, add->vm);
 	if (!error)
@@ -374,11 +395,11 @@ static int check_disks_stay(struct command_builder *builder, const Wire__Vm *vm,
 
 int command_vm_edit(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "xml", "digest", "as_new", NULL };
+	static const char *const keys[] = { "name", "xml", "digest", "as_new", "strict", NULL };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	Wire__VmEdit *edit = wire_new(&wire__vm_edit__descriptor);
 	const Wire__Vm *vm = NULL;
-	bool as_new = false;
+	bool as_new = false, is_strict = true;
 	const char *xml;
 	int error;
 
@@ -393,6 +414,8 @@ int command_vm_edit(struct command_builder *builder)
 		error = command_need_text(builder, "xml", &xml);
 	if (!error)
 		error = command_take_bool(builder, "as_new", &as_new);
+	if (!error)
+		error = command_take_bool(builder, "strict", &is_strict);
 	if (!error)
 		error = as_new ? read_as_new(builder, xml, vm, &domain)
 			       : command_definition(builder, xml, vm, &domain);

@@ -19,8 +19,10 @@
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/objections.h"
 #include "messages/judge.h"
 #include "messages/outside.h"
+#include "messages/trial.h"
 #include "placement/failover_check.h"
 #include "placement/vm_group.h"
 #include "wire/limits.h"
@@ -413,14 +415,32 @@ static const void *edited_record(const struct state *state, const Wire__Command 
 	}
 }
 
-/* The start itself is tried, as the file may be back by then; its forecast goes by the report. */
-static bool would_not_start(const struct state *state, const Wire__Command *command,
+/* A node that objects is chosen only if each node does that could start the VM. */
+static bool all_nodes_object(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+			     char *ret_why, size_t size)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		const Wire__Objection *objection = objection_listed(node, vm->id);
+
+		if (!objection || place_start_blocked(state, ready, vm, node, ret_why, size))
+			continue;
+		record_linef(ret_why, size, MSG_TRIAL_FOUND, node->name, objection->why);
+		return true;
+	}
+	return false;
+}
+
+/* The start itself is tried, as a report may be outdated; its forecast goes by the reports. */
+static bool would_not_start(const struct state *state, uint64_t ready, const Wire__Command *command,
 			    const Wire__Vm *vm, Wire__Verdict *verdict)
 {
 	char lost[WIRE_TEXT_MAX - 200];
 
 	if (command->body_case != WIRE__COMMAND__BODY_VM_WANT || !vm || vm->n_maybe ||
-	    !needed_files_lost(state, vm, NEEDED_TO_START, lost, sizeof(lost)))
+	    (!needed_files_lost(state, vm, NEEDED_TO_START, lost, sizeof(lost)) &&
+	     (vm->image[0] || vm->wanted == WIRE__VM__WANTED__STOPPED ||
+	      !all_nodes_object(state, ready, vm, lost, sizeof(lost)))))
 		return false;
 	verdict->code = WIRE__VERDICT__CODE__WRONG_STATE;
 	record_textf(&verdict->text, MSG_JUDGE_WOULD_NOT_START, vm->name, lost);
@@ -487,7 +507,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 
 	verdict->op = verdict->id = 0;
 	if (verdict->code != WIRE__VERDICT__CODE__OK ||
-	    would_not_start(state, command, vm, verdict) ||
+	    would_not_start(state, ready, command, vm, verdict) ||
 	    would_not_park(state, loads, ready, op, verdict)) {
 		state_end(state, true);
 		return verdict;

@@ -13,6 +13,7 @@
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "clusterd/core/vm/objections.h"
 #include "domain/hyperv.h"
 #include "messages/cluster.h"
 #include "messages/guest.h"
@@ -136,6 +137,8 @@ bool judge_alone(const struct judge *judge, const Wire__Vm *vm, enum judge_way w
 		record_linef(ret->why, sizeof(ret->why), MSG_FILE_STOPS, lost);
 		why = ret->why;
 	}
+	if (!why && way == JUDGE_BY_START)
+		why = objection_to_start(vm, node, ret->why, sizeof(ret->why));
 	return judge_conclude(why, ret);
 }
 

@@ -18,6 +18,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/mtu.h"
+#include "clusterd/core/vm/objections.h"
 #include "clusterd/core/vm/uplink.h"
 #include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
@@ -251,14 +252,42 @@ const char *place_taken_over(const struct state *state, const Wire__Vm *vm, char
 	return room;
 }
 
-const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
-				const Wire__Node *node, char *room, size_t size)
+static const char *start_obstacle(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+				  const Wire__Node *node, char *room, size_t size)
 {
 	const char *why = place_taken_over(state, vm, room, size);
 
 	if (!why)
 		why = place_node_lacks(state, ready, vm, node, room, size);
 	return why ? why : needed_files_against(state, vm, NEEDED_TO_START, node, room, size);
+}
+
+static uint64_t nodes_without_obstacle(const struct state *state, uint64_t ready,
+				       const Wire__Vm *vm)
+{
+	uint64_t nodes = 0;
+	char room[256];
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (!start_obstacle(state, ready, vm, node, room, sizeof(room)))
+			nodes |= vm_phase_bit((uint32_t)node->id);
+	}
+	return nodes;
+}
+
+const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+				const Wire__Node *node, char *room, size_t size)
+{
+	const char *why = start_obstacle(state, ready, vm, node, room, size);
+
+	if (why)
+		return why;
+	why = objection_to_start(vm, node, room, size);
+	return why && objections_passed_over(state, vm, nodes_without_obstacle(state, ready, vm))
+		       ? why
+		       : NULL;
 }
 
 /* Devices that the VM has from its node stay there. */
@@ -311,7 +340,8 @@ const char *place_blocked(const struct state *state, uint64_t ready, const Wire_
 	if (!why)
 		why = missing_saved_disk(state, vm, runs, node->facts, room, size);
 	if (!why)
-		why = tied_reason(vm, runs, node, room, size);
+		why = tied_reason(vm, runs, node, room, size)
+			      ?: objection_to_arrival(state, vm, node, room, size);
 	if (!why && vm->phase == WIRE__VM__PHASE__RUN)
 		why = uplink_reason(state, vm, node, room, size)
 			      ?: mtu_reason(mtu_lost_by_move(state, vm, node), node, room, size);

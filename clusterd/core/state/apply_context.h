@@ -46,6 +46,7 @@ apply_fn apply_backup_ask, apply_backup_step, apply_backup_encrypt, apply_backup
 apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step;
 apply_fn apply_key_set, apply_channel_set, apply_channel_report, apply_notice;
 apply_fn apply_rekey_begin, apply_rekey_report, apply_certificate_report;
+apply_fn apply_objections;
 apply_fn apply_maintain_ask, apply_maintain_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
@@ -302,6 +303,13 @@ void apply_drain_over(struct apply *apply, Wire__Node *node, Wire__Operation__Ou
 unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback);
 /* Sends a VM back that a failback has found on its way, once it has arrived. */
 void apply_failback_settle(struct apply *apply, Wire__Vm *vm);
+
+/* apply_former.c: an administrator is about to replace the VM's definition with that one. */
+void apply_former_keep(struct apply *apply, Wire__Vm *vm, const char *xml);
+/* The present definition is the one that runs, or has run. */
+void apply_former_drop(Wire__Vm *vm);
+/* All else in the record, and in the state, goes before the former definition. */
+void apply_former_settle(const struct apply *apply, Wire__Vm *vm);
 
 /* apply_wanted_state.c: may anything be asked of the VM's state? */
 bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm);

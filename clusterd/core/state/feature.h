@@ -117,6 +117,7 @@ enum feature {
 	FEATURE_MOVE_FAILS_ALONE = 4,	/* a failed move's operation ends without its destination */
 	FEATURE_ORIGIN_KEPT = 4,	/* a VM keeps its origin until its failback has arrived */
 	FEATURE_VOLUME_MARKS = 4,	/* a directory is known by a mark on it */
+	FEATURE_TRIALS = 4,		/* nodes object to definitions; the last that ran is kept */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -198,6 +198,9 @@ static const struct feature_field fields[] = {
 	{ &wire__volume__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 601, FEATURE_VOLUME_MARKS },
+	{ &wire__node__descriptor, 602, FEATURE_TRIALS },
+	{ &wire__vm__descriptor, 602, FEATURE_TRIALS },
+	{ &wire__command__descriptor, 602, FEATURE_TRIALS },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

@@ -465,6 +465,7 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 {
 	bool off = apply_vm_is_off(vm) && !has_failed_with_memory(apply, vm);
 
+	apply_former_keep(apply, vm, xml);
 	if (!off && !vm->live && vm->essence)
 		record_message((ProtobufCMessage **)&vm->live, &vm->essence->base);
 	if (off && !bare_vm_waits(vm))

@@ -185,6 +185,8 @@ static bool adopt_running(struct apply *apply, Wire__Vm *vm, const Wire__VmLive 
 	vm->pending_restart = false;
 	apply_vm_runs_as(apply, vm, live);
 	vm->pending_restart = vm->live != NULL;
+	if (!vm->pending_restart)
+		apply_former_drop(vm);
 	/* The edit may have removed the disks for which the record kept this node. */
 	vm->ran_on = vm->owner;
 	return !vm->pending_restart;
@@ -256,6 +258,9 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 		vm->pending_restart = false;
 	if (report->live && !discards)
 		apply_vm_runs_as(apply, vm, report->live);
+	/* The guest has caught up with its definition. */
+	if (change->at_once && !*change->failure && !vm->pending_restart)
+		apply_former_drop(vm);
 	if (has_no_chain && vm->pending_restart && !domain_images_equal(vm->essence, live))
 		record_text(&vm->chain_last, "");
 	if (*change->failure)
