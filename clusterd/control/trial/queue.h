@@ -3,8 +3,8 @@
 #define CLUSTERD_CONTROL_TRIAL_QUEUE_H
 
 /*
- * The trials of definitions on this node (agents/vm/definition_trial.h). libvirt may hang, so each trial
- * has a process of its own and a deadline.
+ * The trials of definitions on this node (agents/vm/definition_trial.h). libvirt may hang, so each
+ * trial has a process of its own and a deadline.
  */
 
 #include <stdbool.h>
