@@ -68,9 +68,10 @@ static bool parser_objects(const struct hardware *definition, struct buf *why)
 		return false;
 	domain_trial_harmless(definition, true, &harmless);
 	to_the_rest = parser_objection(&harmless);
-	if (!to_the_rest)
-		buf_append_str(why, objection);
-	return !to_the_rest;
+	if (to_the_rest)
+		return false;
+	buf_append_str(why, objection);
+	return true;
 }
 
 /* The line begins with the environment. Only a program of the system is run as root. */

@@ -71,18 +71,41 @@ static void pair_by(struct disk_pairs *pairs, const xmlNode *devices,
 				pair->present = at;
 }
 
+/* A boot disk whose target and file have both changed is the only one left on either side. */
+static void pair_the_last(struct disk_pairs *pairs, const xmlNode *devices)
+{
+	struct disk_pair *left = NULL;
+	const xmlNode *right = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < pairs->n; i++)
+		if (!pairs->items[i].present) {
+			left = &pairs->items[i];
+			n++;
+		}
+	for (const xmlNode *at = dom_child(devices, "disk"); at; at = dom_next(at, "disk"))
+		if (!is_paired(pairs, at)) {
+			right = at;
+			n++;
+		}
+	if (n == 2 && left && right && is_same_kind(left->former, right) &&
+	    dom_child(left->former, "boot") && dom_child(right, "boot"))
+		left->present = right;
+}
+
 /* Whether a disk may be written, or shared, protects its data, and so goes with them. */
 static void take_data(xmlNode *disk, const xmlNode *from)
 {
 	static const char *const parts[] = { "source", "backingStore", "auth", "encryption",
-					     "readonly", "shareable" };
+					     "readonly", "shareable", "transient" };
+	static const char *const modes[] = { "type", "cache", "io" };
 
 	replace_attribute(disk, from, "type");
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		replace_child(disk, from, parts[i]);
-	if (dom_of(from, "driver", "type") || dom_child(disk, "driver"))
+	for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
 		replace_attribute(edit_need_child(disk, "driver"), dom_child(from, "driver"),
-				  "type");
+				  modes[i]);
 }
 
 /* Its address and its place in the boot order are those of other hardware. */
@@ -114,6 +137,7 @@ static void take_disks(struct hardware *former, const struct hardware *present)
 	/* An edit may have changed the target of a file, or a snapshot the file of a target. */
 	pair_by(&pairs, present->devices, file_of_disk);
 	pair_by(&pairs, present->devices, target_of_disk);
+	pair_the_last(&pairs, present->devices);
 	for (size_t i = 0; i < pairs.n; i++)
 		if (pairs.items[i].present)
 			take_data(pairs.items[i].former, pairs.items[i].present);
@@ -128,13 +152,9 @@ static void take_disks(struct hardware *former, const struct hardware *present)
 void domain_former_take_data(struct hardware *former, const struct hardware *present)
 {
 	static const char *const parts[] = { "name", "title", "description", "genid" };
-	xmlNode *variables = dom_child(dom_child(former->root, "os"), "nvram");
-	const xmlNode *now = dom_child(dom_child(present->root, "os"), "nvram");
 
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		replace_child(former->root, present->root, parts[i]);
-	if (variables && now && *dom_text(now))
-		dom_set_text(variables, dom_text(now));
 	if (!former->devices)
 		former->devices = edit_need_child(former->root, "devices");
 	take_disks(former, present);

@@ -9,7 +9,8 @@
 /*
  * Gives the earlier definition the name, the texts and the disks of the present one. Snapshots and
  * moves replace the files of disks, so an earlier file would have outdated data, or be gone. A disk
- * that both have keeps its earlier bus and address, because those belong to the hardware.
+ * that both have keeps its earlier bus and address, because those belong to the hardware. So do
+ * the variables of UEFI, which have to fit the firmware.
  */
 void domain_former_take_data(struct hardware *former, const struct hardware *present);
 

@@ -126,6 +126,9 @@ static void keep_guest_side(xmlNode *root)
 
 	drop_children(root, "seclabel launchSecurity metadata numatune");
 	drop_children(dom_child(root, "memoryBacking"), "hugepages");
+	/* libvirt would miss the advice of numad, which it asks only for a real start. */
+	if (dom_child(root, "vcpu"))
+		dom_drop_attr(dom_child(root, "vcpu"), "placement");
 	drop_children(cpu, "model vendor feature cache maxphysaddr");
 	for (size_t i = 0; cpu && i < ARRAY_SIZE(of_model); i++)
 		dom_drop_attr(cpu, of_model[i]);

@@ -7,7 +7,9 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/state/record.h"
 #include "domain/former.h"
+#include "domain/hardware.h"
 #include "messages/message.h"
 #include "messages/trial.h"
 #include "messages/vm.h"
@@ -169,7 +171,6 @@ static int return_to_former(struct hardware_change *changing)
 		return REFUSE(changing->builder, "invalid", "%s", why);
 	domain_former_take_data(changing->hardware, present);
 	changing->change->waits = changing->runs != NULL;
-	buf_append_str(&changing->text, MSG_TRIAL_RETURNED);
 	if (hardware_change_finish(changing) < 0)
 		return -EINVAL;
 	/* A guest keeps the devices that it has got while it ran. */
@@ -177,6 +178,8 @@ static int return_to_former(struct hardware_change *changing)
 	    (changing->runs && changing->change->essence->digest != changing->runs->digest))
 		return REFUSE(changing->builder, "wrong-state", MSG_VM_NO_EDIT_WAITS,
 			      changing->vm->name);
+	domain_essence_diff(changing->vm->essence, changing->change->essence, why, sizeof(why));
+	record_textf(&changing->change->text, MSG_TRIAL_RETURNED, why);
 	return 0;
 }
 

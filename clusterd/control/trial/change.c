@@ -14,7 +14,8 @@ struct change_trial {
 	char *before;			/* the VM's definition on record; NULL: it is new */
 	bool is_strict;			/* an objection refuses the command */
 	bool is_largest;		/* no node has more CPUs than this one */
-	char *why;			/* the objection to the new definition */
+	enum trial_outcome outcome;	/* for the new definition */
+	char *why;
 	change_trial_fn *done;
 	void *context;
 };
@@ -41,7 +42,10 @@ static void conclude(struct change_trial *trial, bool refuses)
 
 static void on_former_tried(void *context, enum trial_outcome outcome, const char *why)
 {
-	conclude(context, outcome == TRIAL_PASSED || outcome == TRIAL_UNKNOWN);
+	struct change_trial *trial = context;
+
+	/* Pins are checked last, so a definition that fails by them has passed all else. */
+	conclude(trial, outcome != TRIAL_OBJECTED && outcome != trial->outcome);
 }
 
 static void on_change_tried(void *context, enum trial_outcome outcome, const char *why)
@@ -50,6 +54,7 @@ static void on_change_tried(void *context, enum trial_outcome outcome, const cha
 	_cleanup_(freep) char *doubt =
 		outcome == TRIAL_UNKNOWN ? mem_printf(MSG_TRIAL_UNKNOWN, trial->node, why) : NULL;
 
+	trial->outcome = outcome;
 	trial->why = mem_strdup(why);
 	if (outcome == TRIAL_PASSED || doubt)
 		trial->done(trial->context, NULL, doubt);

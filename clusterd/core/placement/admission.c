@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/apply.h"
 #include "clusterd/core/backup/backup.h"
@@ -415,20 +416,25 @@ static const void *edited_record(const struct state *state, const Wire__Command 
 	}
 }
 
-/* A node that objects is chosen only if each node does that could start the VM. */
+/* Each node that could start the VM has tried its present definition, and objects. */
 static bool all_nodes_object(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 			     char *ret_why, size_t size)
 {
+	size_t n = 0;
+
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		const Wire__Objection *objection = objection_listed(node, vm->id);
+		char room[256];
 
-		if (!objection || place_start_blocked(state, ready, vm, node, ret_why, size))
+		if (place_start_blocked(state, ready, vm, node, room, sizeof(room)))
 			continue;
-		record_linef(ret_why, size, MSG_TRIAL_FOUND, node->name, objection->why);
-		return true;
+		if (!objection || objection->digest != digest_bytes(vm->xml, strlen(vm->xml)))
+			return false;
+		if (!n++)
+			record_linef(ret_why, size, MSG_TRIAL_FOUND, node->name, objection->why);
 	}
-	return false;
+	return n;
 }
 
 /* The start itself is tried, as a report may be outdated; its forecast goes by the reports. */

@@ -13,7 +13,6 @@
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
-#include "clusterd/core/vm/objections.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
 
@@ -239,7 +238,6 @@ static uint64_t allowed_nodes(const Wire__Vm *vm)
 uint64_t candidates_find(const struct state *state, uint64_t ready, uint64_t *ret_nodes)
 {
 	_cleanup_(freep) struct question *q = mem_new(struct question);
-	bool has_objections = objections_exist(state);
 	uint64_t all = 0;
 
 	q->state = state;
@@ -255,8 +253,6 @@ uint64_t candidates_find(const struct state *state, uint64_t ready, uint64_t *re
 		ret_nodes[i] = allowed_nodes(vm) & able_nodes(q, vm) & ~vm->unfit_nodes &
 			       ~carry_stale_nodes(vm, vm->essence);
 		ret_nodes[i] &= ~needed_files_barred(state, vm, ret_nodes[i]);
-		if (has_objections)
-			ret_nodes[i] &= ~objections_passed_over(state, vm, ret_nodes[i]);
 	}
 	free(q->rare);
 	free(q->lacks);

@@ -252,42 +252,14 @@ const char *place_taken_over(const struct state *state, const Wire__Vm *vm, char
 	return room;
 }
 
-static const char *start_obstacle(const struct state *state, uint64_t ready, const Wire__Vm *vm,
-				  const Wire__Node *node, char *room, size_t size)
+const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+				const Wire__Node *node, char *room, size_t size)
 {
 	const char *why = place_taken_over(state, vm, room, size);
 
 	if (!why)
 		why = place_node_lacks(state, ready, vm, node, room, size);
 	return why ? why : needed_files_against(state, vm, NEEDED_TO_START, node, room, size);
-}
-
-static uint64_t nodes_without_obstacle(const struct state *state, uint64_t ready,
-				       const Wire__Vm *vm)
-{
-	uint64_t nodes = 0;
-	char room[256];
-
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-
-		if (!start_obstacle(state, ready, vm, node, room, sizeof(room)))
-			nodes |= vm_phase_bit((uint32_t)node->id);
-	}
-	return nodes;
-}
-
-const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
-				const Wire__Node *node, char *room, size_t size)
-{
-	const char *why = start_obstacle(state, ready, vm, node, room, size);
-
-	if (why)
-		return why;
-	why = objection_to_start(vm, node, room, size);
-	return why && objections_passed_over(state, vm, nodes_without_obstacle(state, ready, vm))
-		       ? why
-		       : NULL;
 }
 
 /* Devices that the VM has from its node stay there. */
@@ -659,6 +631,8 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 		wanted[i] = at;
 		layout.vms[wanted[i]].starts =
 			best_of(mask, avoid, quarantine | uplink_lost_nodes(state, vms[i]));
+		layout.vms[at].starts =
+			best_of(layout.vms[at].starts, 0, objections_nodes(state, vms[i]));
 		layout.vms[at].starts =
 			best_of(layout.vms[at].starts, 0, mtu_small_nodes(state, vms[i]));
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;

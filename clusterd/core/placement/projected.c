@@ -7,6 +7,7 @@
 #include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/mtu.h"
+#include "clusterd/core/vm/objections.h"
 #include "placement/place.h"
 
 /* For VMs that are yet to start: after a cold start these are many, and no plan is made here. */
@@ -122,6 +123,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 {
 	size_t n = state_count(state, WIRE__TABLE__TABLE_VM);
 	uint64_t *candidates = mem_new_array(uint64_t, n);
+	bool has_objections = objections_exist(state);
 
 	node_usage_make(state, loads, NULL, &ret->layout);
 	ret->alive = nodes_running_vms(state);
@@ -129,6 +131,9 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 	for (size_t v = 0; v < n; v++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
 
+		/* No forecast counts on a node that objects, unless a start has no other. */
+		if (has_objections && (candidates[v] & ~objections_nodes(state, vm)))
+			candidates[v] &= ~objections_nodes(state, vm);
 		ret->layout.vms[v].on = goes_to(vm) & ret->alive;
 		ret->layout.vms[v].starts = projected_counts(vm) ? candidates[v] : 0;
 		if (ret->layout.vms[v].starts)

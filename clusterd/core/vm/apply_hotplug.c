@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
@@ -258,8 +259,9 @@ void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *r
 		vm->pending_restart = false;
 	if (report->live && !discards)
 		apply_vm_runs_as(apply, vm, report->live);
-	/* The guest has caught up with its definition. */
-	if (change->at_once && !*change->failure && !vm->pending_restart)
+	/* The guest has caught up with its definition, unless an earlier edit waits unseen. */
+	if (change->at_once && !*change->failure && !vm->pending_restart &&
+	    change->digest == digest_bytes(vm->former_xml, strlen(vm->former_xml)))
 		apply_former_drop(vm);
 	if (has_no_chain && vm->pending_restart && !domain_images_equal(vm->essence, live))
 		record_text(&vm->chain_last, "");

@@ -36,19 +36,19 @@ const char *objection_to_start(const Wire__Vm *vm, const Wire__Node *node, char 
 	return room;
 }
 
-/* If its own node objects, too, the definition is not the one with which the guest runs. */
+/* After an edit, or if its own node objects too, the guest runs with another definition. */
 const char *objection_to_arrival(const struct state *state, const Wire__Vm *vm,
 				 const Wire__Node *node, char *room, size_t size)
 {
 	const Wire__Objection *objection = objection_listed(node, vm->id);
 
 	if (!objection || !objection->of_host || !vm->owner || vm->pending_restart ||
-	    objection_listed(state_node(state, vm->owner), vm->id))
+	    vm->former_xml[0] || objection_listed(state_node(state, vm->owner), vm->id))
 		return NULL;
 	return objection_to_start(vm, node, room, size);
 }
 
-uint64_t objections_passed_over(const struct state *state, const Wire__Vm *vm, uint64_t nodes)
+uint64_t objections_nodes(const struct state *state, const Wire__Vm *vm)
 {
 	uint64_t objecting = 0;
 
@@ -58,7 +58,7 @@ uint64_t objections_passed_over(const struct state *state, const Wire__Vm *vm, u
 		if (objection_listed(node, vm->id) || is_unlisted(node, vm))
 			objecting |= vm_phase_bit((uint32_t)node->id);
 	}
-	return nodes & ~objecting ? nodes & objecting : 0;
+	return objecting;
 }
 
 bool objections_exist(const struct state *state)

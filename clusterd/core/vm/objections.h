@@ -5,7 +5,7 @@
 /*
  * A node objects to a VM's definition if its trial has failed (clusterd/control/trial/round.h).
  * Such a node protects the VM no longer, and other nodes are chosen before it. But a trial is not a
- * start, and may be wrong: if all nodes object, a start is still tried on each.
+ * start, and may be wrong: a start that no other node can make is still tried there.
  */
 
 #include <stdbool.h>
@@ -25,8 +25,8 @@ const char *objection_to_start(const Wire__Vm *vm, const Wire__Node *node, char 
 /* The same for the arrival of a guest. That has started, so only what the host lacks counts. */
 const char *objection_to_arrival(const struct state *state, const Wire__Vm *vm,
 				 const Wire__Node *node, char *room, size_t size);
-/* Those of the nodes that could start the VM which are passed over for the others. */
-uint64_t objections_passed_over(const struct state *state, const Wire__Vm *vm, uint64_t nodes);
+/* The nodes that object to a start of the VM. */
+uint64_t objections_nodes(const struct state *state, const Wire__Vm *vm);
 bool objections_exist(const struct state *state);
 
 #endif

@@ -135,6 +135,18 @@ static void test_way_back(void)
 	CU_ASSERT(disk_has(former, "vdc", "/later"));
 }
 
+static void test_way_back_of_boot_disk(void)
+{
+	_cleanup_(domain_edit_freep) struct hardware *former =
+		read_with("", DISK("base", "raw", "vda", "<boot order='1'/><transient/>"));
+	_cleanup_(domain_edit_freep) struct hardware *present =
+		read_with("", DISK("overlay", "qcow2", "sda", "<boot order='1'/>"));
+
+	domain_former_take_data(former, present);
+	CU_ASSERT(disk_has(former, "vda", "/overlay") && disk_has(former, "vda", "<boot"));
+	CU_ASSERT(!disk_has(former, "vda", "<transient"));
+}
+
 UNIT_MAIN("domain/trial", { "nothing of the host", test_nothing_of_the_host },
 	  { "for the parser", test_for_the_parser }, { "pins", test_pins },
-	  { "way back", test_way_back })
+	  { "way back", test_way_back }, { "way back of a boot disk", test_way_back_of_boot_disk })

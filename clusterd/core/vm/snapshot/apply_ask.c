@@ -404,6 +404,7 @@ static bool ask_revert(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 	apply_snapshots_define(vm, ask->xml, ask->essence);
 	record_message((ProtobufCMessage **)&vm->live, NULL);
 	vm->pending_restart = false;
+	apply_former_drop(vm);
 	vm->reverted = snapshot->id;
 	apply_image_unused(apply, vm);
 	apply_vm_op_new(apply, vm, KIND(REVERT), 0);

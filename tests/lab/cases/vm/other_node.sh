@@ -27,9 +27,15 @@ done_ ctl vm add "$scratch/$name.xml" --stopped
 start_on $name n3
 done_ ctl vm set $name prefer=n2
 
+objects() { happened trial.found node="$1" why~spice; }
+until_true "n2 objects" objects n2
+
+# A node that objects is tried only if no other one takes the VM.
+done_ ctl node set n1 placement=no
 count=$(ticks $name)
 lab kill n3
 until_true "n2 cannot start it" failed_on n2
+done_ ctl node set n1 placement=yes
 until_true "it runs on n1" runs_on $name n1
 until_true "it ticks on n1" ticked_on $name n1 "$count"
 

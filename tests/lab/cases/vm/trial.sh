@@ -47,6 +47,7 @@ done <<-'END'
 	s/<graphics/<vsock model="virtoi"\/>&/|virtoi
 END
 refused 1 "could not start on n1" edit 's/e1000/e1001/' --plan
+done_ edit 's/static/auto/' --plan
 equal "the definition" "$before" "$(ctl vm dumpxml $name)"
 equal "network devices that the trials have made" $((index + 2)) "$(links)"
 

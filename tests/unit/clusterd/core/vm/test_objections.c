@@ -70,6 +70,10 @@ static void test_failover(void)
 	/* A trial that is wrong costs no failover. */
 	world = world_with_web(FEATURE_TRIALS);
 	node_objects(world, 2, false, true);
+	world_fail_starts(world, 3, "it does not start");
+	CU_ASSERT_EQUAL(node_after_failover(world), 2);
+	world = world_with_web(FEATURE_TRIALS);
+	node_objects(world, 2, false, true);
 	node_objects(world, 3, true, true);
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_TRIAL_FOUND), 1);
 	CU_ASSERT_EQUAL(node_after_failover(world), 2);
