@@ -171,6 +171,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/join.c \
 	%D%/cmd/node.c \
 	%D%/cmd/node_confirm_dead.c \
+	%D%/cmd/node_fence.c \
 	%D%/cmd/node_drain.c \
 	%D%/cmd/operation.c \
 	%D%/cmd/plan.c \

@@ -48,6 +48,8 @@ struct loop {
 	bool stepping, leaving, ended, damaged;
 	int exit;
 	struct runtime_timer leave_timer, watchdog_timer, running_timer, settle_timer;
+	struct runtime_timer failure_timer;
+	uint64_t failed_ms;		/* when the store failed; 0: it has not */
 	uint64_t watchdog_ms;
 	uint64_t view_us;		/* when the members changed; 0: an epoch is open again */
 	qb_loop_signal_handle signals[4];

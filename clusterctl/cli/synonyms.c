@@ -153,8 +153,6 @@ static const struct phrase {
 	{ "node reboot", "node drain NAME --shutdown", false, "Then reboot it: systemctl reboot" },
 	{ "node shutdown", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
 	{ "node poweroff", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
-	{ "node fence", "node drain NAME", false,
-	  "The cluster fences lost nodes automatically; if a node is up, drain it instead." },
 	{ "node history", "node load-history NAME", false,
 	  "That command shows the node's load. To see what has happened to the node: events" },
 	{ "node cordon", "node set NAME placement=no" },

@@ -119,7 +119,10 @@ static void row_of_vm(struct table *table, const json_t *vm, void *context)
 	char text[TEXT_QUANTITY_SIZE];
 
 	table_cell(table, field_text(vm, "name"));
-	table_cell_toned(table, tone_of_state(state), state);
+	if (*field_text(vm, "doubt"))
+		table_cellf(table, "%s?", state);
+	else
+		table_cell_toned(table, tone_of_state(state), state);
 	cell_place(table, vm);
 	table_cell(table, field_text(vm, "wanted"));
 	table_cell(table, memory_mib > 0 ? text_format_mib(text, (uint64_t)memory_mib) : "");
@@ -437,6 +440,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	show_line(table, "misplaced", place);
 	show_as_of(table, vm);
 	show_line(table, "unknown because", field_text(vm, "why"));
+	show_line(table, "doubtful because", field_text(vm, "doubt"));
 	show_line(table, "wanted", field_text(vm, "wanted"));
 	if (strcmp(field_text(vm, "detail"), paused) != 0)
 		show_line(table, "detail", field_text(vm, "detail"));

@@ -18,7 +18,7 @@ command_fn cmd_create, cmd_token, cmd_join;
 command_fn cmd_cluster_upgrade, cmd_cluster_stop, cmd_cluster_start, cmd_cluster_ring;
 command_fn cmd_disarm, cmd_arm;
 command_fn cmd_incident_list, cmd_incident_show, cmd_incident_approve, cmd_incident_deny;
-command_fn cmd_node_drain, cmd_node_resume, cmd_node_confirm_dead;
+command_fn cmd_node_drain, cmd_node_resume, cmd_node_confirm_dead, cmd_node_fence;
 command_fn cmd_node_load_history, cmd_vm_load_history;
 command_fn cmd_node_list, cmd_node_show, cmd_node_set, cmd_node_add, cmd_node_remove;
 command_fn cmd_vm_list, cmd_vm_show, cmd_vm_dumpxml;

@@ -131,6 +131,20 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl node set n2 failure_domain=rack1 placement=no",
 	},
 	{
+		.words = "node fence",
+		.args = { { "NAME", CLI_NODE, CLI_ONE } },
+		.options = { NO_QUESTION, ONLY_PLAN },
+		.flags = CLI_CHANGES,
+		.run = cmd_node_fence,
+		.brief = "power off a node whose VMs cannot leave it otherwise",
+		.help = "Powers a node off through its fence device although it is still in the "
+			"cluster. Its guests are killed, and its VMs restart on other nodes. This "
+			"is for a node whose system disk, clusterd or libvirt has failed; drain a "
+			"node that works. The command names the guests, and asks first. It is "
+			"refused if the cluster would lose its quorum.",
+		.example = "  clusterctl node fence n3",
+	},
+	{
 		.words = "node confirm-dead",
 		.args = { { "NAME", CLI_NODE, CLI_ONE } },
 		.options = {

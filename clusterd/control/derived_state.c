@@ -30,6 +30,7 @@
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
 #include "messages/fence.h"
+#include "messages/half_dead.h"
 #include "messages/judge.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
@@ -290,6 +291,8 @@ void derived_node_why(const struct view_source *source, const Wire__Node *node, 
 		snprintf(ret_why, size, MSG_NODE_NO_REPORT);
 	} else if (node->state == WIRE__NODE__STATE__LOST) {
 		why_node_lost(source, node, ret_why, size);
+	} else if (node->state == WIRE__NODE__STATE__DAEMON_DOWN && node->disk_failure[0]) {
+		snprintf(ret_why, size, MSG_HALF_DISK_FAILED, node->disk_failure, node->name);
 	}
 	if (node->state != WIRE__NODE__STATE__UP &&
 	    node_is_unheard(source->state, (uint32_t)node->id))
@@ -585,6 +588,8 @@ static void why_silent(const struct view_source *source, const Wire__Node *owner
 		snprintf(ret_why, size, MSG_VM_NODE_NOT_SEEN, owner->name);
 	else if (owner->state == WIRE__NODE__STATE__UP)
 		snprintf(ret_why, size, MSG_VM_NODE_NOT_SEEN_CLOSED, owner->name);
+	else if (owner->state == WIRE__NODE__STATE__DAEMON_DOWN && owner->disk_failure[0])
+		snprintf(ret_why, size, MSG_HALF_VM_DISK_FAILED, owner->name, owner->name);
 	else if (owner->state == WIRE__NODE__STATE__DAEMON_DOWN ||
 		 owner->state == WIRE__NODE__STATE__LEFT)
 		snprintf(ret_why, size, MSG_VM_NODE_WITHOUT_DAEMON, owner->name, owner->reason,
@@ -625,6 +630,18 @@ void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *
 		snprintf(ret_why, size, MSG_VM_FORGOTTEN, owner, vm->name, vm->name);
 	else if (source->standing.open && derived_vm_sought(source, vm) && !waits_long(source, vm))
 		snprintf(ret_why, size, MSG_VM_BEING_SOUGHT);
+}
+
+bool derived_vm_doubt(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+		      size_t size)
+{
+	const Wire__Node *owner =
+		derived_vm_at_rest(vm) ? NULL : state_node(source->state, vm->owner);
+
+	ret_why[0] = '\0';
+	if (owner && derived_node_here(source, owner) && owner->facts && !owner->facts->agent_ok)
+		snprintf(ret_why, size, MSG_HALF_UNSEEN, owner->name, owner->name, owner->name);
+	return ret_why[0];
 }
 
 static void say_turn(const struct view_source *source, const Wire__Vm *vm,

@@ -120,6 +120,9 @@ const char *derived_vm_last_known(const struct view_source *source, const Wire__
  */
 void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		    size_t size);
+/* Why its state is only the last one known, although its node is up; false: it is current. */
+bool derived_vm_doubt(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+		      size_t size);
 /* Why the VM is not as wanted, by its record; but what its start waits for is given as of now. */
 void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, char *ret_detail,
 		       size_t size);

@@ -22,6 +22,7 @@
 #include "domain/volume_path.h"
 #include "fence/unsafe_param.h"
 #include "messages/fence.h"
+#include "messages/half_dead.h"
 #include "messages/judge.h"
 #include "messages/stuck.h"
 #include "messages/survive.h"
@@ -709,6 +710,19 @@ enum protection protect_judge_restart(const struct view_source *source, const Wi
 	return PROTECTED;
 }
 
+/* A guest that dies on a node which lives on is restarted only if that node notices it. */
+static bool is_looked_after(const struct view_source *source, const Wire__Vm *vm,
+			    const Wire__Node *owner, char *ret_why, size_t size)
+{
+	if (owner->state != WIRE__NODE__STATE__DAEMON_DOWN)
+		return !derived_vm_doubt(source, vm, ret_why, size);
+	if (owner->disk_failure[0])
+		snprintf(ret_why, size, MSG_HALF_VM_DISK_FAILED, owner->name, owner->name);
+	else
+		snprintf(ret_why, size, MSG_HALF_NO_DAEMON, owner->name, owner->name);
+	return false;
+}
+
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size)
 {
@@ -726,7 +740,8 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 	if (!why && vm->phase == WIRE__VM__PHASE__ABORTING &&
 	    derived_vm_awaits_daemon(source, vm, ret_why, size))
 		return NOT_PROTECTED;
-	if (why || !vm_is_freed(source, vm, owner, ret_why, size) ||
+	if (why || !is_looked_after(source, vm, owner, ret_why, size) ||
+	    !vm_is_freed(source, vm, owner, ret_why, size) ||
 	    !others_can_act(source, owner, ret_why, size) ||
 	    protect_judge_restart(source, vm, vm->owner, ret_why, size) != PROTECTED ||
 	    !keeps_its_place(source, vm, ret_why, size))

@@ -124,6 +124,17 @@ void control_answer(struct control *operator, uint64_t tag, const Wire__Verdict 
 		control_client_answer(client, verdict);
 }
 
+void control_propose(struct control *operator, Wire__Command *command)
+{
+	struct event event = { .kind = EVENT_CLIENT, .client = { .command = command } };
+
+	command->request = runtime_random();
+	command->time_ms = clock_wall_ms();
+	command->node = operator->node;
+	command->boot_id = operator->config.boot_id;
+	operator->runtime->event(operator->runtime->context, &event);
+}
+
 void control_news(struct control *operator)
 {
 	for (struct client *client = operator->clients; client; client = client->next)
@@ -361,7 +372,7 @@ void control_set_core(struct control *operator, const struct core * core, uint32
 	trial_rounds_free(steal_ptr(operator->trial_rounds));
 	if (operator->trials)
 		operator->trial_rounds = trial_rounds_new(operator->runtime, operator->trials, core,
-							  node, operator->config.boot_id);
+							  node, operator);
 	runtime_timer_arm(operator->runtime, &operator->sample_timer, SAMPLE_MS, on_sample,
 			  operator);
 }

@@ -63,6 +63,8 @@ void control_store_told(struct control *operator);
 
 /* The core's answer to an EVENT_CLIENT; unknown tags are of clients that went away. */
 void control_answer(struct control *operator, uint64_t tag, const Wire__Verdict *verdict);
+/* Hands in a command of this daemon itself. Nobody waits for the answer. */
+void control_propose(struct control *operator, Wire__Command *command);
 
 /*
  * After each step of the core: it may have lost touch with the cluster, and the time of that is

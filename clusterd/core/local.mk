@@ -54,6 +54,9 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/executor_private.c \
 	%D%/executor_private.h \
 	%D%/fencing/apply_device_call.c \
+	%D%/fencing/apply_ordered_off.c \
+	%D%/fencing/ordered_off.c \
+	%D%/fencing/ordered_off.h \
 	%D%/fencing/exec_stand_by.c \
 	%D%/leader.c \
 	%D%/leader.h \
@@ -547,6 +550,8 @@ tests_unit_clusterd_core_job_test_job_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/witness/test_contest
 tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_mark
+unit_tests += tests/unit/clusterd/core/fencing/test_ordered_off
+tests_unit_clusterd_core_fencing_test_ordered_off_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_stranded
 tests_unit_clusterd_core_volume_test_stranded_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/keys/test_rekey

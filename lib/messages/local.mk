@@ -61,6 +61,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/spec.h \
 	%D%/device_call.def \
 	%D%/device_call.h \
+	%D%/half_dead.def \
+	%D%/half_dead.h \
 	%D%/trial.def \
 	%D%/trial.h \
 	%D%/tuning.def \

@@ -260,6 +260,9 @@ static int make_command(struct command_builder *builder)
 	if (builder->command->body_case == WIRE__COMMAND__BODY_FENCE_TEST &&
 	    builder->command->fence_test->trial)
 		return REFUSE(builder, "bad-request", MSG_REQUEST_KEY_UNKNOWN, name, "trial");
+	if (builder->command->body_case == WIRE__COMMAND__BODY_FENCE_TEST &&
+	    builder->command->fence_test->off)
+		return command_need_feature(builder, FEATURE_HALF_DEAD);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_MAINTAIN_ASK)
 		return command_check_maintain(builder, builder->command->maintain_ask);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_REKEY_BEGIN)

@@ -21,7 +21,8 @@ enum {
 
 struct verdict {
 	uint64_t tried;			/* the digest of the definition and the node's software */
-	uint64_t again_ms;		/* 0: it holds until that digest changes */
+	uint64_t text;			/* the digest of the definition alone */
+	uint64_t again_ms;		/* 0: it holds until the first digest changes */
 	enum trial_outcome outcome;
 	char *why;
 };
@@ -31,13 +32,15 @@ struct trial_rounds {
 	struct trial_queue *queue;
 	const struct core *core;
 	uint32_t node;
-	uint64_t boot_id;
+	struct control *control;
 	struct idmap verdicts;		/* by VM */
 	struct runtime_timer timer;
 	bool is_busy;			/* a round is under way, or about to begin */
 	uint64_t index;			/* of the log, when the last round began */
 	uint64_t vm;			/* the last one that this round has looked at; 0: none */
-	uint64_t trying;		/* the digest of that VM's trial */
+	uint64_t trying, text;		/* the digests of that VM's trial */
+	Wire__Objections *reported;	/* last; NULL: nothing yet */
+	uint64_t reported_ms;
 };
 
 static void verdict_free(void *value)
@@ -50,11 +53,12 @@ static void verdict_free(void *value)
 }
 
 struct trial_rounds *trial_rounds_new(const struct runtime *runtime, struct trial_queue *queue,
-				      const struct core *core, uint32_t node, uint64_t boot_id)
+				      const struct core *core, uint32_t node,
+				      struct control *control)
 {
 	struct trial_rounds *rounds = mem_new(struct trial_rounds);
 
-	*rounds = (struct trial_rounds){ runtime, queue, core, node, boot_id };
+	*rounds = (struct trial_rounds){ runtime, queue, core, node, control };
 	return rounds;
 }
 
@@ -65,6 +69,7 @@ void trial_rounds_free(struct trial_rounds *rounds)
 	trial_queue_forget(rounds->queue, rounds);
 	runtime_timer_stop(rounds->runtime, &rounds->timer);
 	idmap_free(&rounds->verdicts, verdict_free);
+	wire_free(rounds->reported);
 	free(rounds);
 }
 
@@ -103,6 +108,7 @@ static bool find_objection(const struct trial_rounds *rounds, const Wire__Node *
 	*ret = (Wire__Objection)WIRE__OBJECTION__INIT;
 	ret->vm = vm->id;
 	ret->why = verdict->why;
+	ret->digest = verdict->text;
 	ret->of_host = verdict->outcome == TRIAL_HOST_LACKS;
 	return verdict->outcome != TRIAL_PASSED;
 }
@@ -110,24 +116,18 @@ static bool find_objection(const struct trial_rounds *rounds, const Wire__Node *
 static void hand_in_report(const struct trial_rounds *rounds, Wire__Objections *objections)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
-	struct event event = { .kind = EVENT_CLIENT, .client = { .command = &command } };
 
-	command.request = runtime_random();
-	command.time_ms = clock_wall_ms();
-	command.node = rounds->node;
-	command.boot_id = rounds->boot_id;
 	command.body_case = WIRE__COMMAND__BODY_OBJECTIONS;
 	command.objections = objections;
-	rounds->runtime->event(rounds->runtime->context, &event);
+	control_propose(rounds->control, &command);
 }
 
 /* False: the record says so already. */
-static bool report_objections(const struct trial_rounds *rounds, const Wire__Node *self)
+static bool report_objections(struct trial_rounds *rounds, const Wire__Node *self)
 {
 	const struct state *state = core_state(rounds->core);
 	Wire__Objection entries[OBJECTIONS_MAX + 1], *list[OBJECTIONS_MAX];
 	Wire__Objections now = WIRE__OBJECTIONS__INIT;
-	_cleanup_(wire_freep) Wire__Objections *copy = NULL;
 
 	now.list = list;
 	for (size_t i = 0; !now.unlisted && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
@@ -143,8 +143,14 @@ static bool report_objections(const struct trial_rounds *rounds, const Wire__Nod
 	}
 	if (self->objections ? wire_equal(&self->objections->base, &now.base) : !now.n_list)
 		return false;
-	copy = wire_dup(&now.base);
-	hand_in_report(rounds, copy);
+	/* A report that the record has not taken would begin the next round, and so on for ever. */
+	if (rounds->reported && wire_equal(&rounds->reported->base, &now.base) &&
+	    clock_ms() < rounds->reported_ms + AGAIN_MS)
+		return true;
+	wire_free(rounds->reported);
+	rounds->reported = wire_dup(&now.base);
+	rounds->reported_ms = clock_ms();
+	hand_in_report(rounds, rounds->reported);
 	return true;
 }
 
@@ -165,7 +171,7 @@ static void on_vm_tried(void *context, enum trial_outcome outcome, const char *w
 	const Wire__Node *self = able_self(rounds);
 	bool is_listed = self && objection_listed(self, rounds->vm);
 
-	*verdict = (struct verdict){ rounds->trying,
+	*verdict = (struct verdict){ rounds->trying, rounds->text,
 				     outcome == TRIAL_PASSED ? 0 : clock_ms() + AGAIN_MS, outcome,
 				     mem_strdup(why) };
 	verdict_free(idmap_put(&rounds->verdicts, rounds->vm, verdict));
@@ -194,6 +200,7 @@ static bool try_vm(struct trial_rounds *rounds, const Wire__Node *self, const Wi
 	if (verdict && verdict->tried == rounds->trying &&
 	    (!verdict->again_ms || clock_ms() < verdict->again_ms))
 		return false;
+	rounds->text = digest_bytes(vm->xml, strlen(vm->xml));
 	trial_queue_ask(rounds->queue, vm->xml, on_vm_tried, rounds);
 	return true;
 }
@@ -217,11 +224,12 @@ static bool prune_verdicts(struct trial_rounds *rounds, const Wire__Node *self)
 
 static void round_end(struct trial_rounds *rounds, const Wire__Node *self)
 {
+	bool is_passing = self && prune_verdicts(rounds, self);
 	struct core_standing standing;
 
 	rounds->vm = 0;
 	/* The next round repeats a report that has not reached the log. */
-	if (self && prune_verdicts(rounds, self) | report_objections(rounds, self))
+	if ((self && report_objections(rounds, self)) || is_passing)
 		step_after(rounds, AGAIN_MS);
 	rounds->is_busy = false;
 	core_standing(rounds->core, &standing);

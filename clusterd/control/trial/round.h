@@ -8,6 +8,7 @@
  * libvirt or QEMU has, and each minute while it objects.
  */
 
+#include "clusterd/control/socket.h"
 #include "clusterd/control/trial/queue.h"
 #include "clusterd/core/core.h"
 
@@ -15,7 +16,8 @@ struct trial_rounds;
 
 /* All borrowed. */
 struct trial_rounds *trial_rounds_new(const struct runtime *runtime, struct trial_queue *queue,
-				      const struct core *core, uint32_t node, uint64_t boot_id);
+				      const struct core *core, uint32_t node,
+				      struct control *control);
 /* NULL is fine, here and below. */
 void trial_rounds_free(struct trial_rounds *rounds);
 

@@ -50,6 +50,14 @@ static json_t *view_vm_why(const struct view *view)
 	return view_text(why);
 }
 
+static json_t *view_vm_doubt(const struct view *view)
+{
+	char why[JUDGE_WHY_SIZE];
+
+	derived_vm_doubt(view->source, view->record, why, sizeof(why));
+	return view_text(why);
+}
+
 static json_t *view_vm_detail(const struct view *view)
 {
 	char detail[JUDGE_WHY_SIZE];
@@ -497,6 +505,9 @@ static const struct view_field vm_fields[] = {
 	  "`restoring`, `failed` or `unknown`",
 	  view_vm_state },
 	{ "why", TEXT, "if the state is `unknown`, why, and what to do", view_vm_why },
+	{ "doubt", TEXT,
+	  "if its node is up but cannot see it, why `state` may be outdated, else `\"\"`",
+	  view_vm_doubt },
 	{ "detail", TEXT, "why it is not in the wanted state, or what it is waiting for",
 	  view_vm_detail },
 	{ "last_known", TEXT, "without quorum the last known state, else `\"\"`",

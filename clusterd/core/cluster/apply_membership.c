@@ -14,6 +14,7 @@
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/cluster.h"
+#include "messages/fence.h"
 #include "wire/limits.h"
 #include "wire/soak.h"
 
@@ -221,7 +222,7 @@ static void remove_node(struct apply *apply, const Wire__Node *node, const char 
 {
 	uint32_t id = (uint32_t)node->id;
 
-	apply_fencing_over(apply, id);
+	apply_fencing_end(apply, id, MSG_FENCE_CAME_BACK);
 	apply_incident_end(apply, id, WIRE__INCIDENT__END__REMOVED, MSG_NODE_WAS_REMOVED);
 	apply_force_heard(apply, id);
 	forget_marks(apply, id);

@@ -15,6 +15,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/settings.h"
 #include "messages/cluster.h"
+#include "messages/half_dead.h"
 #include "messages/outside.h"
 #include "wire/limits.h"
 
@@ -205,8 +206,10 @@ void apply_node_report(struct apply *apply)
 	if (!same_kernel)
 		apply_self_fence_forget(apply, (uint32_t)node->id);
 	same_daemon = node->boot_id == apply->command->boot_id;
-	if (!same_daemon)
+	if (!same_daemon) {
 		new_daemon(apply, node, same_kernel);
+		record_text(&node->disk_failure, "");
+	}
 	record_text(&node->kernel_boot_id, report->kernel_boot_id);
 	node->boot_id = apply->command->boot_id;
 	apply_voter_joins(apply, (uint32_t)node->id, report->disk_id);
@@ -244,6 +247,18 @@ void apply_node_report(struct apply *apply)
 		apply_node_changed(apply, apply->command->node);
 	if (!same_kernel)
 		apply_stop_booted(apply, apply->command->node);
+}
+
+void apply_disk_failure(struct apply *apply)
+{
+	Wire__Node *node = node_edit(apply, apply->command->node);
+
+	if (!node || node->boot_id != apply->command->boot_id)
+		return;
+	record_text(&node->disk_failure, apply->command->disk_failure->why);
+	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, (uint32_t)node->id,
+			 MSG_HALF_DISK_FAILED, node->disk_failure, node->name);
+	apply_commit(apply, node);
 }
 
 /* Nothing about the node has changed but why it is left as it is. */

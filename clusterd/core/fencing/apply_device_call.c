@@ -61,8 +61,10 @@ void apply_fence_trial_result(struct apply *apply, const Wire__Operation *op)
 }
 
 /* A device that may control another machine is never used, and one that works comes first. */
-static const Wire__Fence *power_device(const struct state *state, const Wire__FenceTest *test)
+const Wire__Fence *apply_power_device(const struct apply *apply)
 {
+	const Wire__FenceTest *test = apply->command->fence_test;
+	const struct state *state = apply->state;
 	const Wire__Fence *failing = NULL;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
@@ -79,8 +81,10 @@ static const Wire__Fence *power_device(const struct state *state, const Wire__Fe
 	return failing;
 }
 
-static bool is_being_switched(const struct state *state, const Wire__Node *node)
+bool apply_is_being_switched(const struct apply *apply, const Wire__Node *node)
 {
+	const struct state *state = apply->state;
+
 	for (size_t i = 0; i < state_running_count(state); i++) {
 		const Wire__Operation *op = state_running_at(state, i);
 
@@ -104,7 +108,7 @@ static bool may_power_on(struct apply *apply, const Wire__Node *node)
 			     node->name);
 	else if (disarm_left_ms(apply->state, apply->clock_ms))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_DEVICE_CALL_DISARMED);
-	else if (is_being_switched(apply->state, node))
+	else if (apply_is_being_switched(apply, node))
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_DEVICE_CALL_BUSY, node->name);
 	else
 		return true;
@@ -114,7 +118,7 @@ static bool may_power_on(struct apply *apply, const Wire__Node *node)
 void apply_node_power_on(struct apply *apply)
 {
 	const Wire__FenceTest *test = apply->command->fence_test;
-	const Wire__Fence *fence = power_device(apply->state, test);
+	const Wire__Fence *fence = apply_power_device(apply);
 	const Wire__Node *node = state_node(apply->state, test->node);
 	Wire__Operation *op;
 

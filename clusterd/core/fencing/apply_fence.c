@@ -67,6 +67,8 @@ void apply_fence_test(struct apply *apply)
 		return apply_fence_trial(apply);
 	if (test->on)
 		return apply_node_power_on(apply);
+	if (test->off)
+		return apply_ordered_off(apply);
 	if (!fence) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__NO_SUCH, MSG_FENCE_NO_SUCH, test->name);
 		return;
@@ -306,7 +308,7 @@ static void note_test(struct apply *apply, Wire__Fence *fence, uint32_t node, bo
 }
 
 /* A device that could not cut the power is not trusted until it has been tested again. */
-static void device_fails(struct apply *apply, const Wire__Operation *op, const char *text)
+void apply_device_fails(struct apply *apply, const Wire__Operation *op, const char *text)
 {
 	const Wire__Fence *record = state_get(apply->state, WIRE__TABLE__TABLE_FENCE, op->device);
 	const Wire__FenceTarget *target = record ? find_fence_target(record, op->node) : NULL;
@@ -345,7 +347,7 @@ static void no_proof(struct apply *apply, const Wire__Operation *op,
 	tried.status_only = !was_ordered(op, result);
 	apply_incident_tried(apply, &tried, false, text);
 	if (!op->status_only && !result->unasked)
-		device_fails(apply, op, text);
+		apply_device_fails(apply, op, text);
 	/* The node's heartbeat says the same. */
 	if (message_is(text, MSG_FENCE_ON) &&
 	    node_is_isolated(apply->state, state_node(apply->state, op->node))) {
@@ -602,21 +604,27 @@ void apply_fence_lied(struct apply *apply, const Wire__Node *node)
 		apply_fence_elsewhere(apply, op, MSG_FENCE_RAN_ON);
 }
 
-void apply_fencing_end(struct apply *apply, uint32_t node, const char *why)
+static void cancel_fencing(struct apply *apply, uint32_t node, bool also_ordered, const char *why)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_OPERATION); i++) {
 		const Wire__Operation *op = state_at(apply->state, WIRE__TABLE__TABLE_OPERATION, i);
 
 		if (op->kind == WIRE__OPERATION__KIND__FENCE && op->node == node &&
-		    op->outcome == WIRE__OPERATION__OUTCOME__RUNNING)
+		    op->outcome == WIRE__OPERATION__OUTCOME__RUNNING &&
+		    (also_ordered || !op->ordered))
 			apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__CANCELLED, "%s", why);
 	}
 }
 
-/* The node is up: nothing is to be done to it, or asked about it, any more. */
+void apply_fencing_end(struct apply *apply, uint32_t node, const char *why)
+{
+	cancel_fencing(apply, node, true, why);
+}
+
+/* The node is there. An administrator's order was given knowing that, so only that one holds. */
 void apply_fencing_over(struct apply *apply, uint32_t node)
 {
-	apply_fencing_end(apply, node, MSG_FENCE_CAME_BACK);
+	cancel_fencing(apply, node, false, MSG_FENCE_CAME_BACK);
 }
 
 void apply_fence_result(struct apply *apply)
@@ -645,6 +653,8 @@ void apply_fence_result(struct apply *apply)
 	node = state_node(apply->state, op->node);
 	if (op->trial)
 		apply_fence_trial_result(apply, op);
+	else if (op->ordered)
+		apply_ordered_off_answered(apply, op);
 	else if (op->kind == WIRE__OPERATION__KIND__FENCE_TEST)
 		test_result(apply, op, result);
 	else if (op->kind == WIRE__OPERATION__KIND__POWER_ON)

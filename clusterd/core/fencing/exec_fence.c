@@ -9,10 +9,12 @@
 #include "base/mem.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
+#include "clusterd/core/fencing/ordered_off.h"
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/fencing/wrong_node.h"
 #include "clusterd/core/volume/stranded.h"
 #include "messages/fence.h"
+#include "messages/half_dead.h"
 #include "messages/survive.h"
 #include "wire/message.h"
 
@@ -295,6 +297,11 @@ static const char *reason_not_to(const struct core *core, const Wire__Operation 
 		return reason_not_to_try(core, op);
 	if (op->kind != WIRE__OPERATION__KIND__FENCE)
 		return NULL;
+	if (op->ordered)
+		return core_clock_ms(core) >= op->clock_ms + CORE_FENCE_ANSWER_MS ||
+				       ordered_off_is_stale(core->state, op, core->standing.ring)
+			       ? MSG_ORDERED_STALE
+			       : NULL;
 	if (stranded_owns(core->state, op))
 		return core_clock_ms(core) < op->clock_ms + CORE_FENCE_ANSWER_MS &&
 				       stranded_is_ripe(core->state, core->standing.ring, node)
@@ -392,10 +399,10 @@ void exec_fence_renewed(const struct core *core, struct fence_task *task,
 static void run_fence(struct core *core, const Wire__Operation *op, struct update *update)
 {
 	struct fence_task *task = idmap_get(&core->executor->fences, op->id);
-	bool is_stranded = stranded_owns(core->state, op);
+	bool is_of_member = op->ordered || stranded_owns(core->state, op);
 
 	/* The verdict that the node is lost will end the operation. */
-	if (is_stranded && !core_in_ring(core, op->node))
+	if (is_of_member && !core_in_ring(core, op->node))
 		return;
 	if (task)
 		renew_test_answer(core, task, op, update);
@@ -417,7 +424,7 @@ static void run_fence(struct core *core, const Wire__Operation *op, struct updat
 	task->members = core->standing.members;
 	task->closed_ms = 0;
 	if (!task->over && op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
-	    !is_stranded && core_in_ring(core, op->node))
+	    !is_of_member && core_in_ring(core, op->node))
 		fence_spare_node(core, task, update);
 	if (task->over) {
 		update_wake(update, task->over_ms + CORE_FENCE_ANSWER_MS);

@@ -388,7 +388,8 @@ void leader_fence(struct core *core, const Wire__Node *node, struct watched_node
 static bool awaits_executor(const struct core *core, const Wire__Operation *op)
 {
 	return op->kind == WIRE__OPERATION__KIND__FENCE_TEST || stranded_owns(core->state, op) ||
-	       op->kind == WIRE__OPERATION__KIND__POWER_ON || power_test_is_asked(core->state, op);
+	       op->ordered || op->kind == WIRE__OPERATION__KIND__POWER_ON ||
+	       power_test_is_asked(core->state, op);
 }
 
 static const char *executor_gone_reason(const Wire__Operation *op)

@@ -46,7 +46,7 @@ apply_fn apply_backup_ask, apply_backup_step, apply_backup_encrypt, apply_backup
 apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step;
 apply_fn apply_key_set, apply_channel_set, apply_channel_report, apply_notice;
 apply_fn apply_rekey_begin, apply_rekey_report, apply_certificate_report;
-apply_fn apply_objections;
+apply_fn apply_objections, apply_disk_failure;
 apply_fn apply_maintain_ask, apply_maintain_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,
@@ -375,6 +375,15 @@ bool apply_fence_is_addable(struct apply *apply, const Wire__FenceAdd *add);
 /* These are the two forms of fence_test in apply_device_call.c, and the end of the first. */
 apply_fn apply_fence_trial, apply_node_power_on;
 void apply_fence_trial_result(struct apply *apply, const Wire__Operation *op);
+void apply_device_fails(struct apply *apply, const Wire__Operation *op, const char *text);
+/* The device with which a call should switch the node; NULL: none is usable. */
+const Wire__Fence *apply_power_device(const struct apply *apply);
+bool apply_is_being_switched(const struct apply *apply, const Wire__Node *node);
+
+/* apply_ordered_off.c: the third form of fence_test, its device's answer, and its end. */
+apply_fn apply_ordered_off;
+void apply_ordered_off_answered(struct apply *apply, const Wire__Operation *op);
+void apply_ordered_off_gone(struct apply *apply, const Wire__Node *node);
 
 /*
  * apply_definition.c: may the VM have this definition, made from the one with that digest (0: from

@@ -118,6 +118,7 @@ enum feature {
 	FEATURE_ORIGIN_KEPT = 4,	/* a VM keeps its origin until its failback has arrived */
 	FEATURE_VOLUME_MARKS = 4,	/* a directory is known by a mark on it */
 	FEATURE_TRIALS = 4,		/* nodes object to definitions; the last that ran is kept */
+	FEATURE_HALF_DEAD = 4,		/* a node says that its disk has failed; node fence */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

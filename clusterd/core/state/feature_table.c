@@ -201,6 +201,11 @@ static const struct feature_field fields[] = {
 	{ &wire__node__descriptor, 602, FEATURE_TRIALS },
 	{ &wire__vm__descriptor, 602, FEATURE_TRIALS },
 	{ &wire__command__descriptor, 602, FEATURE_TRIALS },
+	{ &wire__node__descriptor, 603, FEATURE_HALF_DEAD },
+	{ &wire__command__descriptor, 603, FEATURE_HALF_DEAD },
+	{ &wire__operation__descriptor, 603, FEATURE_HALF_DEAD },
+	{ &wire__fence_test__descriptor, 603, FEATURE_HALF_DEAD },
+	{ &wire__fence_test__descriptor, 604, FEATURE_HALF_DEAD },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

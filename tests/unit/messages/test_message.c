@@ -16,6 +16,7 @@
 #include "messages/disk_move.h"
 #include "messages/fence.h"
 #include "messages/guest.h"
+#include "messages/half_dead.h"
 #include "messages/history.h"
 #include "messages/job.h"
 #include "messages/judge.h"

@@ -503,6 +503,20 @@ class NodeIsCut(NodeDies):
             world.do("join", self.args["node"])
 
 
+class NodeFence(NodeDies):
+    """The administrator kills a node that works, so all that was promised for its death holds."""
+    command, weight, is_alone, shapes = "node fence", 0.4, True, {"plain", "slow", "vault", "sites"}
+
+    def strike(self, world, before):
+        if not self.has_device(before) or before.cluster["level"] < 4:
+            return super().strike(world, before)
+        self.answer = world.ctl("node", "fence", self.args["node"], "--yes")
+        if self.answer.status:
+            self.wrong("effect", "nothing was in its way")
+        if world.lab.is_on(self.args["node"]):
+            self.wrong("effect", "the node still has power")
+
+
 class PowerOn(NodeDies):
     command, weight, is_alone, shapes = "node power-on", 0.4, True, {"plain", "slow", "vault", "sites"}
 

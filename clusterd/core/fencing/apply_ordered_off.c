@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The power-off that an administrator orders (ordered_off.h). */
+#include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/fencing/ordered_off.h"
+#include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/cluster_clock.h"
+#include "clusterd/core/state/record.h"
+#include "messages/fence.h"
+#include "messages/half_dead.h"
+
+static bool may_be_in_ring(const Wire__Node *node)
+{
+	return node->state == WIRE__NODE__STATE__UP || node->state == WIRE__NODE__STATE__LEFT ||
+	       node->state == WIRE__NODE__STATE__DAEMON_DOWN;
+}
+
+/* The proposer, if it can. 0: no node can. */
+static uint32_t choose_caller(const struct apply *apply, const Wire__Fence *fence, uint32_t target)
+{
+	uint32_t chosen = 0;
+
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->id != target && node->state == WIRE__NODE__STATE__UP &&
+		    !(fence->secret.len && node->facts && node->facts->no_key) &&
+		    (!chosen || node->id == apply->command->node))
+			chosen = (uint32_t)node->id;
+	}
+	return chosen;
+}
+
+/* The check of the quorum counts a node that is about to go as present. */
+static const Wire__Node *node_about_to_go(const struct apply *apply)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (may_be_in_ring(node) && apply_is_being_switched(apply, node))
+			return node;
+	}
+	return NULL;
+}
+
+static bool may_order(struct apply *apply, const Wire__Node *node, const Wire__Fence *fence)
+{
+	const Wire__Node *going = node_about_to_go(apply);
+
+	if (!may_be_in_ring(node))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_ORDERED_NOT_THERE,
+			     node->name);
+	else if (node->incarnation != apply->command->fence_test->incarnation)
+		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_ORDERED_BOOTED, node->name);
+	else if (going)
+		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_ORDERED_BUSY, going->name);
+	else if (ordered_off_costs_quorum(apply->state, (uint32_t)node->id, nodes_up(apply->state)))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_ORDERED_QUORUM,
+			     node->name);
+	else if (disarm_left_ms(apply->state, apply->clock_ms))
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_ORDERED_DISARMED);
+	else if (!fence)
+		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_ORDERED_NO_DEVICE,
+			     node->name, node->name);
+	else if (!choose_caller(apply, fence, (uint32_t)node->id))
+		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_ORDERED_NO_EXECUTOR,
+			     node->name);
+	else
+		return true;
+	return false;
+}
+
+void apply_ordered_off(struct apply *apply)
+{
+	uint32_t id = apply->command->fence_test->node;
+	const Wire__Fence *fence = apply_power_device(apply);
+	Wire__Node *node = apply_edit_node(apply, id);
+	Wire__Operation *op;
+
+	if (!node) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__NO_SUCH, MSG_FENCE_NO_SUCH_NODE, id);
+		return;
+	}
+	if (!may_order(apply, node, fence))
+		return;
+	op = apply_fence_op(apply, WIRE__OPERATION__KIND__FENCE, id,
+			    choose_caller(apply, fence, id), fence->id, false, apply->command->who);
+	op->ordered = true;
+	apply->op = op->id;
+	apply_put(apply, op);
+	record_free(op);
+	apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, id, MSG_ORDERED_BEGUN, fence->name,
+			 apply->command->who);
+	/* The time that a stopped daemon has to return would delay the failover. */
+	if (node->state == WIRE__NODE__STATE__LEFT) {
+		node->freeze_ms = 1;
+		apply_commit(apply, node);
+	}
+	cluster_clock_begin(apply->state, apply->clock_ms, apply->index, apply->update);
+}
+
+/* The executor answers only while the node is in the ring, and after the token has gone around. */
+void apply_ordered_off_answered(struct apply *apply, const Wire__Operation *op)
+{
+	const Wire__FenceResult *result = apply->command->fence_result;
+	const char *why = result->off ? MSG_ORDERED_RUNS_ON : result->text;
+
+	if (result->off)
+		apply_fence_elsewhere(apply, op, why);
+	else if (!result->unasked)
+		apply_device_fails(apply, op, why);
+	apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__FAILED, "%s", why);
+	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, op->node, MSG_ORDERED_NOT_OFF, why);
+}
+
+void apply_ordered_off_gone(struct apply *apply, const Wire__Node *node)
+{
+	for (size_t i = state_running_count(apply->state); i-- > 0;) {
+		const Wire__Operation *op = state_running_at(apply->state, i);
+
+		if (op->ordered && op->node == node->id)
+			apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__DONE,
+				     MSG_FENCE_LEFT_RING);
+	}
+}

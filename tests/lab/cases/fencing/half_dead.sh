@@ -1,0 +1,48 @@
+# shellcheck shell=bash disable=SC2154
+# a node without libvirt, or with a failed system disk, protects no VM, says why, and can be powered off
+# SPDX-License-Identifier: GPL-2.0-or-later
+# lab: fresh -n 3
+# set: more
+need_programs mkfs.ext4
+[[ -e /dev/loop-control ]] || skip "needs loop devices"
+name=half-dead
+may_fence n2
+unprotected_for() { vm_of $name 'd["protected"]["reason"]' | tee /dev/stderr | grep "$1" >/dev/null; } # PATTERN
+is_protected() { [[ $(vm_of $name 'd["protected"]["ok"]') == true ]]; }
+
+truncate -s 1500M "$lab_dir/shared/system.ext4"
+mkfs.ext4 -q "$lab_dir/shared/system.ext4"
+lab service n2 stop clusterd
+lab exec n2 sh -ec 'mkdir /run/disk; mount -o loop /clusterstorage/system.ext4 /run/disk
+	cp -a /var/lib/clusterd /run/disk/state; mount --bind /run/disk/state /var/lib/clusterd'
+lab service n2 start clusterd
+until_true "all are up" all_up
+add_on $name n2
+until_true "it is protected" is_protected
+
+note "libvirtd is gone"
+lab service n2 stop libvirtd
+until_true "the VM is not protected" unprotected_for "n2 cannot reach its libvirt"
+equal "its state" running "$(state $name)"
+has "the doubt" "restart libvirtd on n2" "$(vm_of $name 'd["doubt"]')"
+has "the list" 'running\?' "$(ctl vm list)"
+lab service n2 start libvirtd
+until_true "it is protected again" is_protected
+equal "the doubt" "" "$(vm_of $name 'd["doubt"]')"
+
+note "the system disk turns read-only"
+lab exec n2 mount -o remount,abort /run/disk
+done_ ctl vm set $name notes=written
+until_true "the VM is not protected" unprotected_for "cannot write to its disk"
+has "the status" "cannot write to the node's disk.*I/O error.*clusterctl node fence n2" "$(ctl status | tr -s ' \n' ' ' || true)"
+
+note "the administrator powers the node off"
+refused 1 "$name, which boots again" ctl node fence n2 </dev/null
+done_ ctl node fence n2 --plan
+done_ is_on n2
+count=$(ticks $name)
+done_ ctl node fence n2 --yes
+! is_on n2 || fail "n2 still has power"
+until_true "the VM runs elsewhere" is_booted $name "$count"
+differ "its node" n2 "$(owner $name)"
+refused 1 "would lose its quorum" ctl node fence n3 --yes

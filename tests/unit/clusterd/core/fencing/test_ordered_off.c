@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the power-off that an administrator orders for a node in the ring. */
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/record.h"
+#include "messages/half_dead.h"
+#include "tests/trace/world.h"
+#include "tests/unit/unit.h"
+#include "tests/unit/volume_fixture.h"
+
+#define REFUSED(answer, message) CU_ASSERT(said_has(answer, SAID(message)))
+
+static struct world *begin(unsigned nodes, unsigned owner)
+{
+	struct world *world = world_new(nodes);
+
+	world_raise_level(world, FEATURE_HALF_DEAD);
+	world_test_fences(world);
+	world_add_vm(world, "web", 512);
+	volume_fixture_put(world, "web", owner);
+	return world;
+}
+
+static void pass(struct world *world, uint64_t ms)
+{
+	for (uint64_t end_ms = world_now(world) + ms; world_now(world) < end_ms;)
+		world_settle(world, 1000);
+}
+
+static const char *order(struct world *world, unsigned via, unsigned node, uint64_t lives_later)
+{
+	Wire__FenceTest test = WIRE__FENCE_TEST__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+
+	test.node = node;
+	test.off = true;
+	test.incarnation =
+		state_node(core_state(world_core(world, via)), node)->incarnation + lives_later;
+	command.body_case = WIRE__COMMAND__BODY_FENCE_TEST;
+	command.fence_test = &test;
+	world_ask(world, via, &command);
+	return world_verdict(world)->code == WIRE__VERDICT__CODE__OK ? ""
+								     : world_verdict(world)->text;
+}
+
+static Wire__Operation__Outcome outcome_of_order(struct world *world, unsigned via)
+{
+	const struct state *state = core_state(world_core(world, via));
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_OPERATION); i++) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (op->ordered)
+			return op->outcome;
+	}
+	return WIRE__OPERATION__OUTCOME__UNKNOWN;
+}
+
+static void leave_alone(struct world *world, unsigned node)
+{
+}
+
+static void test_frees_the_vms(void)
+{
+	static void (*const harms[])(struct world *world, unsigned node) = {
+		leave_alone, world_stop_agent, world_kill_daemon, world_stop_daemon
+	};
+
+	/* Only the first two harms leave one of two nodes its quorum. */
+	for (unsigned turn = 0; turn < 2 * (ARRAY_SIZE(harms) + 2); turn++) {
+		unsigned node = 1 + turn % 2, other = 3 - node;
+		struct world *world = begin(turn / 2 < ARRAY_SIZE(harms) ? 3 : 2, node);
+
+		harms[turn / 2 % ARRAY_SIZE(harms)](world, node);
+		pass(world, 20000);
+		CU_ASSERT(world_has_power(world, node));
+		CU_ASSERT_STRING_EQUAL(order(world, turn ? other : node, node, 0), "");
+		pass(world, 30000);
+		CU_ASSERT_EQUAL(world_runs(world, "web"), world_vm(world, "web")->owner);
+		CU_ASSERT(world_runs(world, "web") && !world_has_power(world, node));
+		CU_ASSERT_EQUAL(outcome_of_order(world, other), WIRE__OPERATION__OUTCOME__DONE);
+		world_free(world);
+	}
+}
+
+static void test_refusals(void)
+{
+	struct world *world = begin(3, 2);
+
+	REFUSED(order(world, 1, 2, 1), MSG_ORDERED_BOOTED);
+	world_kill_node(world, 3);
+	pass(world, 20000);
+	REFUSED(order(world, 1, 3, 0), MSG_ORDERED_NOT_THERE);
+	REFUSED(order(world, 1, 2, 0), MSG_ORDERED_QUORUM);
+	pass(world, 20000);
+	CU_ASSERT_EQUAL(world_runs(world, "web"), 2);
+	world_free(world);
+}
+
+static void test_wrong_device_frees_nothing(void)
+{
+	struct world *world = begin(3, 2);
+
+	world_kill_daemon(world, 2);
+	world_miswire(world, 2, true);
+	pass(world, 20000);
+	CU_ASSERT_STRING_EQUAL(order(world, 1, 2, 0), "");
+	pass(world, 30000);
+	CU_ASSERT_EQUAL(outcome_of_order(world, 1), WIRE__OPERATION__OUTCOME__FAILED);
+	CU_ASSERT_EQUAL(world_vm(world, "web")->owner, 2);
+	REFUSED(order(world, 1, 2, 0), MSG_ORDERED_NO_DEVICE);
+	world_free(world);
+}
+
+/* The device of n2 controls n3, whose death must neither free the VM nor be repeated. */
+static void test_other_node_is_hit(void)
+{
+	struct world *world = begin(5, 2);
+
+	world_plug(world, 2, 3);
+	CU_ASSERT_STRING_EQUAL(order(world, 1, 2, 0), "");
+	pass(world, 60000);
+	CU_ASSERT(!world_has_power(world, 3));
+	CU_ASSERT_EQUAL(outcome_of_order(world, 1), WIRE__OPERATION__OUTCOME__FAILED);
+	CU_ASSERT(world_runs(world, "web") == 2 && world_vm(world, "web")->owner == 2);
+	world_free(world);
+}
+
+UNIT_MAIN("clusterd/core/fencing/ordered_off", { "frees the VMs", test_frees_the_vms },
+	  { "refusals", test_refusals },
+	  { "a wrong device frees nothing", test_wrong_device_frees_nothing },
+	  { "another node is hit", test_other_node_is_hit })
