@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "backup/bypass.h"
 #include "backup/image.h"
 #include "backup/sums.h"
 #include "base/mem.h"
@@ -43,6 +44,8 @@ static int read_padded(int fd, uint64_t offset, void *to, size_t len)
 
 int backup_block_read(int fd, uint64_t block, void *to)
 {
+	if (backup_bypass_read(fd, block, to))
+		return 0;
 	/* An image must not fill this node's memory. */
 	if (block && block % FORGET_BLOCKS == 0)
 		posix_fadvise(fd, (off_t)((block - FORGET_BLOCKS) * BACKUP_CLUSTER),

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "backup/bypass.h"
 #include "backup/encrypted.h"
 #include "backup/file.h"
 #include "backup/keys.h"
@@ -183,6 +184,14 @@ int backup_chain_source(const struct backup_chain *chain, struct backup_source *
 			       ?: backup_encrypted_name(name, chain->images[0], &ret->name, why);
 	ret->name = steal_ptr(name);
 	return 0;
+}
+
+bool backup_chain_needs_source(const struct backup_chain *chain)
+{
+	for (size_t i = 0; i < chain->n; i++)
+		if (backup_bypass_exists(chain->images[i]))
+			return true;
+	return backup_point_is_encrypted(chain->points[0]);
 }
 
 int backup_chain_open_stored(const struct backup_chain *chain, struct backup_image **ret,

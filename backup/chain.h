@@ -41,6 +41,8 @@ struct backup_source {
 int backup_chain_source(const struct backup_chain *chain, struct backup_source *ret,
 			struct buf *why);
 void backup_source_free(struct backup_source *source);
+/* Whether QEMU needs a source, because the path of the first image would not give the disk. */
+bool backup_chain_needs_source(const struct backup_chain *chain);
 
 /* Opens the images for reading. Those of an encrypted disk show its inner image (encrypted.h). */
 int backup_chain_open_stored(const struct backup_chain *chain, struct backup_image **ret,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "backup/blocks.h"
+#include "backup/keys.h"
 #include "backup/map.h"
 #include "backup/sums.h"
 #include "base/mem.h"
@@ -127,6 +128,23 @@ static int survey_chain(const struct backup_chain *chain, const char *target,
 	return r;
 }
 
+/* Most of that area is unused, so only QEMU can tell whether the damage has hit the key. */
+static int check_key_slot(const struct backup_chain *chain, const struct backup_map *map,
+			  const struct findings *outer, struct buf *why)
+{
+	uint64_t end = MIN(map->luks_block + map->luks_blocks, outer->clusters);
+	_cleanup_(backup_image_freep) struct backup_image *inner = NULL;
+	_cleanup_(buf_free) struct buf failure = { 0 };
+
+	if (backup_clusters_next(outer->damaged, map->luks_block, end) >= end ||
+	    !backup_keys_open(chain->points[0]) || backup_chain_open(chain, &inner, &failure) == 0)
+		return 0;
+	return backup_fail(why, -EBADMSG,
+			   "%s cannot be decrypted, although the passphrase is right: its LUKS key "
+			   "slot is damaged or lost, and has no usable copy. Restore from a vault, "
+			   "or from a copy of the backup store", chain->images[0]);
+}
+
 /* The damaged clusters of the store's images are damaged blocks of the inner image. */
 static int survey_inner(const struct backup_chain *chain, const struct findings *outer,
 			struct findings *inner, struct buf *why)
@@ -141,7 +159,7 @@ static int survey_inner(const struct backup_chain *chain, const struct findings 
 		return backup_fail(why, -EBADMSG, "the encrypted image in %s has lost its header",
 				   chain->images[0]);
 	blame_clusters(map, (struct bad_blocks){ outer->damaged, outer->clusters }, inner);
-	return 0;
+	return check_key_slot(chain, map, outer, why);
 }
 
 int backup_damage_find(const struct backup_chain *chain, const char *target,

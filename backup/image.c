@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "backup/bypass.h"
 #include "base/mem.h"
 #include "file/file.h"
 #include "image/qemu_img.h"
@@ -38,18 +39,32 @@ static json_t *file_node(const char *path)
 			 "filename", path, "locking", "off", "cache", "direct", fd >= 0);
 }
 
+static json_t *bypassing_node(const char *path)
+{
+	_cleanup_(freep) char *overlay = backup_bypass_overlay(path);
+
+	return json_pack("{ss s{ss ss ss} s{ss so}}", "driver", "qcow2", "file", "driver", "file",
+			 "filename", overlay, "locking", "off", "backing", "driver", "raw", "file",
+			 file_node(path));
+}
+
 char *backup_image_name(const struct backup_layer *layers, size_t n, bool is_complete)
 {
 	_cleanup_(freep) char *text = NULL;
 	json_t *node = is_complete ? json_null() : NULL;
+	bool bypasses = false;
 
 	while (n-- > 0) {
+		const char *path = layers[n].path;
+
+		bypasses |= backup_bypass_exists(path);
 		if (strcmp(layers[n].format, "qcow2") != 0) {
 			json_decref(node);
 			node = NULL;
 		}
 		node = json_pack("{ss sb so so*}", "driver", layers[n].format, "force-share", true,
-				 "file", file_node(layers[n].path), "backing", node);
+				 "file", bypasses ? bypassing_node(path) : file_node(path),
+				 "backing", node);
 		if (!node)
 			return NULL;
 	}

@@ -11,6 +11,7 @@
 #include "backup/absorb.h"
 #include "backup/blocks.h"
 #include "backup/copy.h"
+#include "backup/headers.h"
 #include "backup/map.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
@@ -88,7 +89,10 @@ static int switch_image(const struct join *join, const char *joined, const struc
 		return backup_fail_at(why, r, image);
 	backup_blocks_follow(joined, image);
 	r = backup_point_read(point_path, &after, why);
-	return r < 0 ? r : backup_point_save(after, why);
+	r = r ?: backup_point_save(after, why);
+	if (r == 0)
+		backup_headers_save(after, join->progress);
+	return r;
 }
 
 static int explain(const struct join *join, int error, const struct buf *failure, struct buf *why)

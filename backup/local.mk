@@ -12,6 +12,8 @@ noinst_LIBRARIES += %D%/libbackup.a
 	%D%/batch.h \
 	%D%/blocks.c \
 	%D%/blocks.h \
+	%D%/bypass.c \
+	%D%/bypass.h \
 	%D%/candidate.c \
 	%D%/candidate.h \
 	%D%/chain.c \
@@ -34,6 +36,8 @@ noinst_LIBRARIES += %D%/libbackup.a
 	%D%/encrypted.h \
 	%D%/file.c \
 	%D%/file.h \
+	%D%/headers.c \
+	%D%/headers.h \
 	%D%/hold.c \
 	%D%/hold.h \
 	%D%/image.c \

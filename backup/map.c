@@ -32,6 +32,26 @@ static int read_block(const struct backup_map *map, uint64_t block, void *to)
 	return backup_block_read(map->fd, block, to);
 }
 
+/* The header is in map->l2. */
+static void find_luks(struct backup_map *map, const struct qcow2_header *header)
+{
+	struct qcow2_walk walk = { .data = (const uint8_t *)map->l2, .at = header->extensions_at,
+				   .end = sizeof(map->l2) };
+	struct qcow2_extension extension;
+
+	while (qcow2_walk_next(&walk, &extension)) {
+		uint64_t place[2]; /* the offset and the length */
+		const uint8_t *bytes =
+			qcow2_bytes(walk.data, walk.end, extension.at, sizeof(place));
+
+		if (extension.type != QCOW2_EXTENSION_LUKS || !bytes)
+			continue;
+		memcpy(place, bytes, sizeof(place));
+		map->luks_block = be64toh(place[0]) / BACKUP_CLUSTER;
+		map->luks_blocks = backup_clusters_in(be64toh(place[1]));
+	}
+}
+
 static int read_tables(struct backup_map *map)
 {
 	struct qcow2_header header;
@@ -47,6 +67,7 @@ static int read_tables(struct backup_map *map)
 	map->clusters = backup_clusters_in(header.size);
 	map->encryption = header.encryption;
 	map->has_backing = header.backing_at;
+	find_luks(map, &header);
 	tables = (map->clusters + BACKUP_TABLE_CLUSTERS - 1) / BACKUP_TABLE_CLUSTERS;
 	if (header.l1_size < tables)
 		return -EBADMSG;

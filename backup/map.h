@@ -21,6 +21,7 @@ enum { BACKUP_TABLE_CLUSTERS = BACKUP_CLUSTER / 8 }; /* that one L2 table maps *
 struct backup_map {
 	uint64_t clusters, blocks; /* of the disk, and of the file */
 	uint64_t l1_block, l1_blocks;
+	uint64_t luks_block, luks_blocks; /* the header and key slots of LUKS; any numbers */
 	uint32_t encryption; /* the method in the header */
 	bool has_backing;
 	int error; /* of the first answer that was BACKUP_BLOCK_BAD */

@@ -6,13 +6,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/bypass.h"
+#include "backup/image.h"
 #include "backup/point.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "file/file.h"
 #include "image/qcow2.h"
 
-enum { HEAD_MAX = 65536 };
+enum { HEAD_MAX = BACKUP_CLUSTER };
 
 static bool take_text(char *to, size_t size, const uint8_t *from, uint64_t len)
 {
@@ -52,7 +54,7 @@ int backup_qcow2_read(const char *path, struct backup_qcow2 *ret)
 
 	if (fd < 0)
 		return fd;
-	n = read(fd, data, HEAD_MAX);
+	n = backup_bypass_read(fd, 0, data) ? HEAD_MAX : read(fd, data, HEAD_MAX);
 	if (n < 0 || fstat(fd, &st) < 0)
 		return -errno;
 	if (!qcow2_parse(data, (size_t)n, QCOW2_NEED_ALL, &head) || head.version < 2 ||

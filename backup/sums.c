@@ -12,6 +12,7 @@
 
 #include "backup/absorb.h"
 #include "backup/blocks.h"
+#include "backup/bypass.h"
 #include "backup/chain.h"
 #include "backup/store.h"
 #include "backup/sum_mark.h"
@@ -195,7 +196,7 @@ static int check_file(const struct backup_point *point, const char *name, struct
 	/* A bad sector reads as EIO, and so does rot that the file system has found. */
 	if (r < 0 && r != -ENOENT && r != -EBADMSG && r != -EIO)
 		return backup_fail_at(why, r, path);
-	note_result(point, name, r < 0, 0);
+	note_result(point, name, r < 0 || backup_bypass_exists(path), 0);
 	if (r == 0)
 		return 0;
 	return backup_fail(why, -EBADMSG, "%s of %s is %s", name, point->name,

@@ -14,6 +14,7 @@
 #include "backup/damage.h"
 #include "backup/delta.h"
 #include "backup/draft.h"
+#include "backup/headers.h"
 #include "backup/keys.h"
 #include "backup/qcow2.h"
 #include "backup/remove.h"
@@ -436,6 +437,16 @@ static int choose_format(struct drafting *drafting)
 				       &drafting->why);
 }
 
+/* Each backup looks, so that a header is repaired while its copy is still intact. */
+static void mend_headers(struct backup_work *work, const char *vm_path)
+{
+	_cleanup_(argv_free) struct argv said = { 0 };
+
+	backup_headers_mend(vm_path, BACKUP_MEND_REPAIR | BACKUP_MEND_UPKEEP, &work->alive, &said);
+	for (size_t i = 0; i < said.count; i++)
+		backup_work_remark(work, "%s", said.items[i]);
+}
+
 static int write_draft(struct drafting *drafting)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
@@ -451,8 +462,10 @@ static int write_draft(struct drafting *drafting)
 					&vm_path, &drafting->why);
 	if (r == 0)
 		r = backup_work_lock(work, vm_path, &lock, &drafting->why);
-	if (r == 0)
-		r = backup_catalogue_read(vm_path, &catalogue, &drafting->why);
+	if (r < 0)
+		return r;
+	mend_headers(work, vm_path);
+	r = backup_catalogue_read(vm_path, &catalogue, &drafting->why);
 	if (r < 0)
 		return r;
 	backup_drafts_delete(vm_path, order->job - 1, &work->alive);
@@ -472,6 +485,8 @@ static int write_draft(struct drafting *drafting)
 		r = copy_disks(drafting);
 	if (r == 0)
 		r = backup_point_save(drafting->draft, &drafting->why);
+	if (r == 0)
+		backup_headers_save(drafting->draft, &work->alive);
 	return r;
 }
 

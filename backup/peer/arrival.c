@@ -10,6 +10,7 @@
 
 #include "backup/blocks.h"
 #include "backup/encrypted.h"
+#include "backup/headers.h"
 #include "backup/join.h"
 #include "backup/keys.h"
 #include "backup/peer/serve_connection.h"
@@ -436,6 +437,8 @@ int peer_arrival_seal(struct peer_arrival *arrival, struct buf *why)
 	}
 	point->arrived_ms = clock_wall_ms();
 	r = backup_point_save(point, why);
+	if (r == 0)
+		backup_headers_save(point, arrival->progress);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		r = shorten_chain(arrival, point->disks[i].target, why);
 	return r;

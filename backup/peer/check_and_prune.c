@@ -6,6 +6,7 @@
 
 #include "backup/batch.h"
 #include "backup/candidate.h"
+#include "backup/headers.h"
 #include "backup/hold.h"
 #include "backup/peer/serve_connection.h"
 #include "backup/pin.h"
@@ -105,6 +106,18 @@ static int remove_older(struct peer_visit *visit, const char *vm_path, uint32_t 
 		peer_visit_log(visit, "had a restore point removed by --keep", path);
 	}
 	return r;
+}
+
+void peer_mend_headers(struct peer_visit *visit, const char *vm_path, unsigned int how)
+{
+	_cleanup_(argv_free) struct argv said = { 0 };
+
+	backup_headers_mend(vm_path, how, &visit->working, &said);
+	for (size_t i = 0; i < said.count; i++) {
+		_cleanup_(freep) char *text = mem_printf("%s: %s", vm_path, said.items[i]);
+
+		peer_visit_log(visit, "has a damaged restore point", text);
+	}
 }
 
 static int check_below(struct peer_visit *visit, const char *path, uint64_t *ret_unchecked,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backup/chain.h"
+#include "backup/headers.h"
 #include "backup/peer/room.h"
 #include "backup/peer/serve_connection.h"
 #include "backup/peer/stream.h"
@@ -151,7 +152,11 @@ int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 		return backup_fail(why, -ENOENT, "the vault has no such backup of this cluster");
 	path = mem_printf("%s/%s", backup_vms_find(&vms, uuid)->path, name);
 	r = backup_point_open_locked(path, &point, &lock, why);
-	r = r ?: backup_sums_check(point, &visit->working, why);
+	if (r < 0)
+		return r;
+	peer_mend_headers(visit, backup_vms_find(&vms, uuid)->path,
+			  BACKUP_MEND_REPAIR | BACKUP_MEND_BYPASS);
+	r = backup_sums_check(point, &visit->working, why);
 	if (r < 0)
 		return r;
 	peer_visit_log(visit, "fetches", path);

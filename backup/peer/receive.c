@@ -6,6 +6,7 @@
 
 #include "backup/chain.h"
 #include "backup/damage.h"
+#include "backup/headers.h"
 #include "backup/peer/arrival.h"
 #include "backup/peer/long_work.h"
 #include "backup/peer/serve_connection.h"
@@ -141,8 +142,10 @@ static int take_offer(struct receipt *receipt, json_t *offer, struct buf *why)
 		return r;
 	peer_tidy_backlog(visit, receipt->vm_path, receipt->replica.keep);
 	r = peer_admit_lock(visit, receipt->vm_path, false, &receipt->lock, why);
-	if (r == 0)
-		r = backup_catalogue_read(receipt->vm_path, &receipt->catalogue, why);
+	if (r < 0)
+		return r;
+	peer_mend_headers(visit, receipt->vm_path, BACKUP_MEND_REPAIR | BACKUP_MEND_UPKEEP);
+	r = backup_catalogue_read(receipt->vm_path, &receipt->catalogue, why);
 	if (r < 0)
 		return r;
 	answer = answer_offer(receipt, points);

@@ -72,5 +72,7 @@ int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 void peer_tidy(struct peer_visit *visit, const char *vm_path, const char *name, uint32_t keep);
 /* Removes them before a transfer, if points have followed each other too closely for that. */
 void peer_tidy_backlog(struct peer_visit *visit, const char *vm_path, uint32_t keep);
+/* Calls backup_headers_mend(), and logs what that finds. */
+void peer_mend_headers(struct peer_visit *visit, const char *vm_path, unsigned int how);
 
 #endif

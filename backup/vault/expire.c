@@ -11,6 +11,7 @@
 #include "backup/batch.h"
 #include "backup/candidate.h"
 #include "backup/chain.h"
+#include "backup/headers.h"
 #include "backup/peer/records.h"
 #include "backup/remove.h"
 #include "base/mem.h"
@@ -81,6 +82,7 @@ static int expire_points(const char *vm_path, const struct expiry *expiry, bool 
 static int expire_vm(const char *vm_path, const struct expiry *expiry, struct buf *why)
 {
 	_cleanup_(buf_free) struct buf unfinished = { 0 };
+	_cleanup_(argv_free) struct argv said = { 0 };
 	_cleanup_(closep) int lock = -1;
 	int r = expire_points(vm_path, expiry, false, why);
 
@@ -89,6 +91,9 @@ static int expire_vm(const char *vm_path, const struct expiry *expiry, struct bu
 	r = backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, why);
 	if (r < 0)
 		return r;
+	backup_headers_mend(vm_path, BACKUP_MEND_REPAIR | BACKUP_MEND_UPKEEP, NULL, &said);
+	for (size_t i = 0; i < said.count; i++)
+		fprintf(stderr, "%s: %s\n", vm_path, said.items[i]);
 	backup_remove_finish(vm_path, NULL, &unfinished);
 	return expire_points(vm_path, expiry, true, why);
 }

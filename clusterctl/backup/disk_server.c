@@ -25,6 +25,19 @@ static int explain_server(struct disk_server *server, struct buf *why)
 			   (int)strcspn(said, "\n"), said);
 }
 
+bool disk_server_is_needed(const struct backup_point *point)
+{
+	for (size_t i = 0; i < point->n_disks; i++) {
+		_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+		_cleanup_(buf_free) struct buf why = { 0 };
+
+		if (backup_chain_read(point, point->disks[i].target, &chain, &why) < 0 ||
+		    backup_chain_needs_source(&chain))
+			return true;
+	}
+	return false;
+}
+
 int disk_server_start(struct disk_server *server, const struct backup_point *point, size_t index,
 		      const char *directory, bool allows_writes, struct buf *why)
 {
@@ -38,7 +51,7 @@ int disk_server_start(struct disk_server *server, const struct backup_point *poi
 	int r = backup_chain_read(point, point->disks[index].target, &chain, why);
 
 	*server = (struct disk_server){ .socket = mem_printf("%s/%zu.sock", directory, index) };
-	if (r == 0 && backup_point_is_encrypted(point))
+	if (r == 0 && backup_chain_needs_source(&chain))
 		r = backup_chain_source(&chain, &source, why);
 	if (r < 0)
 		return r;

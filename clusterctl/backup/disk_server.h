@@ -17,5 +17,7 @@ struct disk_server {
 int disk_server_start(struct disk_server *server, const struct backup_point *point, size_t index,
 		      const char *directory, bool allows_writes, struct buf *why);
 void disk_server_stop(struct disk_server *server);
+/* Whether a program cannot read the point's disks by the paths of their images. */
+bool disk_server_is_needed(const struct backup_point *point);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backup/file.h"
+#include "backup/headers.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/vm/identity.h"
@@ -147,6 +148,23 @@ bool find_point(struct ctl *ctl, const struct find_query *query, struct found_po
 				    "(%s): move it to that VM's directory",
 				    ret->point->path, vm->name, ret->point->vm, ret->point->uuid);
 	return false;
+}
+
+void store_mend_headers(const struct ctl *ctl, const char *vm_path, unsigned int how)
+{
+	_cleanup_(argv_free) struct argv said = { 0 };
+
+	backup_headers_mend(vm_path, cli_has(ctl->call, "plan") ? how & BACKUP_MEND_BYPASS : how,
+			    NULL, &said);
+	for (size_t i = 0; i < said.count; i++)
+		ctl_say("Warning: %s", said.items[i]);
+}
+
+void found_point_mend(const struct ctl *ctl, const struct found_point *found)
+{
+	_cleanup_(freep) char *vm_path = file_path_above(found->point->path);
+
+	store_mend_headers(ctl, vm_path, BACKUP_MEND_REPAIR | BACKUP_MEND_BYPASS);
 }
 
 void found_point_release(struct found_point *found)

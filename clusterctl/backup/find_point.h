@@ -23,6 +23,13 @@ struct found_point {
 /* *ret is zero before, and the caller frees it in any case. */
 bool find_point(struct ctl *ctl, const struct find_query *query, struct found_point *ret,
 		struct ctl_error *ret_error);
+/*
+ * Mends the headers of a VM's images as backup/headers.h says, and warns of each damaged one.
+ * A plan repairs nothing. The caller has the lock.
+ */
+void store_mend_headers(const struct ctl *ctl, const char *vm_path, unsigned int how);
+/* The same before the disks of a point are read, which works also in a store that is read-only. */
+void found_point_mend(const struct ctl *ctl, const struct found_point *found);
 /* Ends the lock and the watch; the rest stays. */
 void found_point_release(struct found_point *found);
 void found_point_free(struct found_point *found);

@@ -153,7 +153,7 @@ static void serve_and_mount(const struct guest_mount *mount, struct buf *why)
 		mem_new_array(struct disk_server, point->n_disks);
 	_cleanup_(argv_free) struct argv disks = { 0 };
 	char directory[] = "/run/clusterd-mount.XXXXXX";
-	bool serves = backup_point_is_encrypted(point);
+	bool serves = disk_server_is_needed(point);
 
 	if (serves && !mkdtemp(directory))
 		buf_printf(why, "%s cannot be created: %s", directory, strerror(errno));

@@ -171,7 +171,7 @@ static int take_disk(struct restore *restore, const struct backup_disk *disk, st
 		backup_chain_free(&chain);
 		r = backup_chain_read(point, disk->target, &chain, why);
 	}
-	if (r == 0 && (restore->damaged || backup_point_is_encrypted(point)))
+	if (r == 0 && (restore->damaged || backup_chain_needs_source(&chain)))
 		r = backup_chain_source(&chain, &source, why);
 	if (r < 0)
 		return r;
@@ -377,6 +377,7 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 			"or replaced that disk, or the guest ejected it. To find a restore point "
 			"that is not partial, run clusterctl vm backup list %s",
 			restore->found.name);
+	found_point_mend(ctl, &restore->found);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		if (target ? strcmp(point->disks[i].target, target) == 0
 			   : !is_skipped_today(restore, &point->disks[i]))

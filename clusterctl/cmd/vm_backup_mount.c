@@ -63,6 +63,7 @@ int cmd_vm_backup_mount(struct ctl *ctl, const struct cli_call *call)
 		return refuse(ctl, EXIT_FAILED, "invalid", buf_str(&why));
 	if (!find_point(ctl, &query, &found, &error) || !unlock_point(ctl, found.point, &error))
 		return ctl_fail(ctl, &error);
+	found_point_mend(ctl, &found);
 	if (mount_point(ctl, found.point, directory, &why) < 0)
 		return refuse(ctl, EXIT_FAILED, "failed", buf_str(&why));
 	if (ctl->json)

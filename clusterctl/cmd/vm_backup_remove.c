@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "backup/headers.h"
 #include "backup/pin.h"
 #include "backup/remove.h"
 #include "clusterctl/backup/find_point.h"
@@ -140,6 +141,9 @@ static int remove_in_directory(struct ctl *ctl, const struct stored_vm *vm,
 		watch = store_watch_begin(ctl, vm->path);
 		r = backup_lock(vm->path, BACKUP_LOCK_EXCLUSIVE, &lock, why);
 	}
+	/* A damaged header would keep the images from being merged. */
+	if (r == 0 && only && !is_plan)
+		store_mend_headers(ctl, vm->path, BACKUP_MEND_REPAIR);
 	if (only)
 		return r < 0 ? r : remove_one(vm, only, is_plan, removed, why);
 	for (size_t i = vm->catalogue.n; r == 0 && i-- > 0;)

@@ -4,6 +4,7 @@
 
 #include "api/json_field.h"
 #include "backup/file.h"
+#include "backup/headers.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_point.h"
 #include "clusterctl/backup/unlock.h"
@@ -36,6 +37,8 @@ static bool subject_find(struct ctl *ctl, const struct find_query *query, struct
 	if (!find_point(ctl, query, &ret->found, ret_error))
 		return false;
 	vm_path = file_path_above(ret->found.point->path);
+	/* A header that cannot be repaired is damage that a verification must not pass over. */
+	store_mend_headers(ctl, vm_path, BACKUP_MEND_REPAIR);
 	r = backup_catalogue_read(vm_path, &ret->all, &why);
 	if (r < 0)
 		*ret_error = store_error(r, &why);

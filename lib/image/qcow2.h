@@ -12,6 +12,7 @@
 
 #define QCOW2_MAGIC "QFI\xfb"
 #define QCOW2_EXTENSION_BACKING_FORMAT 0xe2792acaU
+#define QCOW2_EXTENSION_LUKS 0x0537be77U
 #define QCOW2_EXTENSION_DATA_FILE 0x44415441U
 enum { QCOW2_HAS_DATA_FILE = 1 << 2, QCOW2_EXTENDED_L2 = 1 << 4 }; /* incompatible features */
 enum { QCOW2_NAME_MAX = 1023 }; /* QEMU's limit */

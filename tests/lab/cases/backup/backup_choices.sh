@@ -59,6 +59,17 @@ done
 done_ ctl vm disk remove $name vdb
 equal "the setting without that disk" "" "$(vm_of $name 'd["backup"]["skip"]')"
 
+note "a damaged header is read past while the image has a hard link, and then repaired"
+cp "$vault/$first/vdb.qcow2" "$scratch/base"
+printf damage | dd of="$vault/$first/vdb.qcow2" conv=notrunc status=none
+ln "$vault/$first/vdb.qcow2" "$vault/link"
+has "the restore" 'header of vdb.qcow2.*copy is read instead' "$(ctl vm backup restore $name "${first#*/}" --as past 2>&1)"
+done_ qemu-img compare "$scratch/base" "$lab_dir/shared/past/vdb.qcow2"
+refused 1 'cannot be repaired' ctl vm backup verify $name "${first#*/}" --sums
+rm "$vault/link"
+has "the verification" 'was repaired from its copy.*passed' "$(ctl vm backup verify $name "${first#*/}" --sums 2>&1)"
+done_ cmp "$scratch/base" "$vault/$first/vdb.qcow2"
+
 note "a damaged point"
 offset=$(qemu-img map --output json "$vault/$first/vdb.qcow2" |
 	field '[e["offset"] + (9 << 20) - e["start"] for e in d if e["data"] and e["start"] <= 9 << 20][-1]')

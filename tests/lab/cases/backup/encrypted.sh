@@ -71,6 +71,9 @@ note "a restore from the vault"
 refused 1 'allow-restore near=' ctl vm backup restore $name --vault "$peer" --as fetched
 done_ lab exec vault clusterd-vault setup --allow-restore near=1h
 has "its list" "${point#*/}" "$(ctl vm backup list --vault "$peer")"
+# The vault repairs the key slot of its own image, for which it needs no key.
+slot=$(lab exec vault grep -abo -m 1 LUKS "$held/$point/vdb.qcow2" | sed -n '1s/:.*//p')
+done_ lab exec vault dd if=/dev/zero of="$held/$point/vdb.qcow2" bs=1 count=16 seek=$((slot + 8192)) conv=notrunc
 done_ ctl vm backup restore $name --vault "$peer" --as fetched
 vm_is_whole fetched
 equal "temporary copies" "" "$(find "$lab_dir/shared" -name '.from-vault*' -o -name '.trash*')"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests format 2 of the store with real images: merges in place, block sums, and encryption. */
+#include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +14,7 @@
 #include "backup/batch.h"
 #include "backup/damage.h"
 #include "backup/delta.h"
+#include "backup/headers.h"
 #include "backup/join.h"
 #include "backup/keys.h"
 #include "backup/map.h"
@@ -19,6 +22,7 @@
 #include "backup/remove.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "tests/unit/agents/backup/scene.h"
 #include "tests/unit/unit.h"
 
@@ -363,7 +367,8 @@ static void test_forged_inner_image(void)
 	scene_begin(&scene);
 	scene_use_format_2(&scene, PASSPHRASE);
 	nights(&scene, 1);
-	CU_ASSERT(shell("qemu-io -c 'write -P 0 32 4' %s/vda.qcow2", scene.points[1]));
+	CU_ASSERT(shell("cd %s; qemu-io -c 'write -P 0 32 4' vda.qcow2 && rm *.headers",
+			scene.points[1]));
 	nights(&scene, 1);
 	CU_ASSERT_EQUAL(scene.reply->point->kind, WIRE__BACKUP_POINT__KIND__FULL);
 	CU_ASSERT(shell("! grep -r BBBBBBBBBBBB store"));
@@ -377,6 +382,8 @@ static void test_damaged_table_is_not_built_on(void)
 	scene_begin(&scene);
 	scene_use_format_2(&scene, PASSPHRASE);
 	nights(&scene, 2);
+	/* Without the copies of the headers, nothing repairs the table. */
+	CU_ASSERT(shell("rm %s/*.headers", scene.points[1]));
 	/* This is an unused entry of the inner image's L1 table, so QEMU notices nothing. */
 	CU_ASSERT(shell("qemu-io -c 'write -P 1 250k 1' %s/vda.qcow2", scene.points[1]));
 	nights(&scene, 1);
@@ -418,6 +425,163 @@ static void test_salvage_skips_a_lost_image(void)
 	scene_end(&scene);
 }
 
+/* ---------------------------------------------------------------- headers */
+
+enum header { OUTER_HEADER, OUTER_L1, OUTER_L2, INNER_HEADER, INNER_L1, KEY_SLOT };
+
+/* Flips one bit there, in the file of that job. */
+static void damage_header(const struct scene *scene, int job, enum header header)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = point_of(scene, job);
+	_cleanup_(backup_map_freep) struct backup_map *map = NULL, *inner = NULL;
+	_cleanup_(backup_image_freep) struct backup_image *stored = NULL;
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(closep) int fd = -1;
+	uint64_t block = 0, at = header == KEY_SLOT ? 8192 : 3;
+	uint8_t byte = 0;
+
+	CU_ASSERT_FATAL(backup_chain_read(point, "vda", &chain, &why) == 0 &&
+			backup_map_open(chain.images[0], &map) == 0);
+	assert(map);
+	if (header >= INNER_HEADER) {
+		CU_ASSERT_FATAL(backup_chain_open_stored(&chain, &stored, &why) == 0 &&
+				backup_map_open_within(stored, &inner) == 0);
+		assert(inner);
+		block = backup_map_block(map, header == KEY_SLOT   ? inner->luks_block
+					      : header == INNER_L1 ? inner->l1_block
+								   : 0);
+	} else if (header != OUTER_HEADER) {
+		block = header == OUTER_L1 ? map->l1_block : backup_map_table(map, 0);
+	}
+	at += block * BACKUP_CLUSTER;
+	fd = open(chain.images[0], O_RDWR | O_CLOEXEC);
+	CU_ASSERT(pread(fd, &byte, 1, (off_t)at) == 1);
+	byte ^= 1;
+	CU_ASSERT(pwrite(fd, &byte, 1, (off_t)at) == 1);
+}
+
+static bool mend_says(unsigned int how, const char *words)
+{
+	_cleanup_(argv_free) struct argv said = { 0 };
+
+	backup_headers_mend(SCENE_VM, how, NULL, &said);
+	return words ? said.count == 1 && strstr(said.items[0], words) : !said.count;
+}
+
+/* The chain has been merged and has grown, so the copies must have followed the image. */
+static void test_headers_are_repaired(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene.order.keep = (char *)"2";
+	scene_use_format_2(&scene, PASSPHRASE);
+	nights(&scene, 4);
+	CU_ASSERT(shell("cp -a store before") && mend_says(BACKUP_MEND_REPAIR, NULL));
+	for (enum header header = OUTER_HEADER; header <= KEY_SLOT; header++) {
+		damage_header(&scene, 3, header);
+		CU_ASSERT(mend_says(BACKUP_MEND_REPAIR, "was repaired"));
+		CU_ASSERT_FATAL(shell("diff -r store before"));
+	}
+	damage_header(&scene, 4, OUTER_HEADER);
+	CU_ASSERT(mend_says(BACKUP_MEND_REPAIR, "was repaired") && shell("diff -r store before"));
+
+	/* The next backup goes on with the chain, also if a check has seen the damage first. */
+	damage_header(&scene, 3, KEY_SLOT);
+	CU_ASSERT_EQUAL(check_job(&scene, 4), -EBADMSG);
+	CU_ASSERT(scene_copy(&scene) && scene_said(&scene, "was repaired from its copy"));
+	CU_ASSERT_EQUAL(scene.reply->point->kind, WIRE__BACKUP_POINT__KIND__COMPARED);
+	CU_ASSERT(scene_is_true(&scene, 4));
+	scene_end(&scene);
+}
+
+/* Version 0.2.0 writes no copies, and leaves outdated ones behind when it merges. */
+static void test_copies_of_headers_are_renewed(void)
+{
+	static const char *const losses[] = {
+		"rm $p/*.headers", "cp outdated $p/vda.qcow2.headers",
+		"printf rot | dd of=$p/vda.qcow2.headers bs=1 seek=90 conv=notrunc",
+	};
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_use_format_2(&scene, NULL);
+	nights(&scene, 2);
+	CU_ASSERT(shell("cp %s/*.headers outdated", scene.points[2]) && remove_job(&scene, 1) == 0);
+	CU_ASSERT(shell("cp -a store before"));
+	for (size_t i = 0; i < ARRAY_SIZE(losses); i++) {
+		CU_ASSERT(shell("p=%s; %s", scene.points[2], losses[i]));
+		CU_ASSERT(mend_says(BACKUP_MEND_REPAIR | BACKUP_MEND_UPKEEP, NULL));
+		CU_ASSERT(shell("diff -r store before"));
+	}
+	CU_ASSERT(shell("rm %s/*.headers", scene.points[2]));
+	damage_header(&scene, 2, OUTER_L1);
+	CU_ASSERT(mend_says(BACKUP_MEND_REPAIR | BACKUP_MEND_UPKEEP, NULL));
+	CU_ASSERT(shell("! ls %s/*.headers", scene.points[2]));
+	scene_end(&scene);
+}
+
+/* A bypass lasts as long as its process, so a child makes it. */
+static bool reads_past_the_damage(const struct scene *scene)
+{
+	int status = -1;
+	pid_t child = fork();
+
+	if (child == 0) {
+		struct backup_source source = { 0 };
+		struct backup_chain chain = { 0 };
+		struct buf why = { 0 };
+
+		_exit(!mend_says(BACKUP_MEND_REPAIR | BACKUP_MEND_BYPASS, "is read instead") ||
+		      check_job(scene, 2) || damage_of(scene, 2) ||
+		      backup_chain_read(point_of(scene, 2), "vda", &chain, &why) ||
+		      !backup_chain_needs_source(&chain) ||
+		      backup_chain_source(&chain, &source, &why) ||
+		      !shell("qemu-img compare %s %s '%s' truth/2vda",
+			     source.object ? "--object" : "", source.object ?: "", source.name));
+	}
+	return waitpid(child, &status, 0) == child && status == 0;
+}
+
+static void test_header_is_bypassed(void)
+{
+	for (int is_encrypted = 0; is_encrypted < 2; is_encrypted++) {
+		struct scene scene;
+
+		scene_begin(&scene);
+		scene_use_format_2(&scene, is_encrypted ? PASSPHRASE : NULL);
+		nights(&scene, 2);
+		if (is_encrypted)
+			damage_header(&scene, 1, KEY_SLOT);
+		damage_header(&scene, 1, OUTER_HEADER);
+		CU_ASSERT(shell("cp %s/vda.qcow2 rotten; cp -al store linked", scene.points[1]));
+		CU_ASSERT(reads_past_the_damage(&scene));
+		CU_ASSERT(shell("cmp %s/vda.qcow2 rotten", scene.points[1]));
+		CU_ASSERT(shell("grep -q 'damaged\": true' %s/backup.json", scene.points[1]));
+		scene_end(&scene);
+	}
+}
+
+static void test_lost_key_slot_is_named(void)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) uint8_t *damaged = NULL;
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene_use_format_2(&scene, PASSPHRASE);
+	nights(&scene, 1);
+	damage_header(&scene, 1, KEY_SLOT);
+	point = point_of(&scene, 1);
+	backup_chain_read_rest(point, "vda", &chain);
+	CU_ASSERT_EQUAL(backup_damage_find(&chain, "vda", NULL, &damaged, &why), -EBADMSG);
+	CU_ASSERT(strstr(buf_str(&why), "key slot is damaged") != NULL);
+	scene_end(&scene);
+}
+
 UNIT_MAIN("agents/backup/format",
 	  { "chain-of-format-1-goes-on", test_chain_of_format_1_goes_on },
 	  { "each-crash-point", test_each_crash_point },
@@ -428,5 +592,9 @@ UNIT_MAIN("agents/backup/format",
 	  { "encrypted", test_encrypted },
 	  { "forged-inner-image", test_forged_inner_image },
 	  { "damaged-table-is-not-built-on", test_damaged_table_is_not_built_on },
+	  { "headers-are-repaired", test_headers_are_repaired },
+	  { "copies-of-headers-are-renewed", test_copies_of_headers_are_renewed },
+	  { "header-is-bypassed", test_header_is_bypassed },
+	  { "lost-key-slot-is-named", test_lost_key_slot_is_named },
 	  { "cleared-image-shrinks", test_cleared_image_shrinks },
 	  { "salvage-skips-a-lost-image", test_salvage_skips_a_lost_image })
