@@ -41,14 +41,41 @@ void backup_mark_going(const struct backup_point *point)
 	file_sync(point->path);
 }
 
+/* No image may change without it. Its name is the warning, so its text may find no room. */
+static int warn_readers(const struct backup_point *point, struct buf *why)
+{
+	static const char text[] =
+		"Do not extract the disks of this restore point. Its removal has begun, so they\n"
+		"may show a mixture of its own and newer data. Do not delete it by hand either:\n"
+		"later restore points are intact, and may need its files.\n";
+	_cleanup_(freep) char *path = mem_printf("%s/" BACKUP_WARNING, point->path);
+	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int r = fd < 0 && errno != EEXIST ? -errno : 0;
+
+	if (fd >= 0)
+		file_write_all(fd, text, strlen(text));
+	r = r ?: file_sync(point->path);
+	return r < 0 ? backup_fail_at(why, r, path) : 0;
+}
+
+void backup_unmark_going(const struct backup_point *point)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_REMOVING, point->path);
+	_cleanup_(freep) char *warning = mem_printf("%s/" BACKUP_WARNING, point->path);
+
+	unlink(warning);
+	unlink(mark);
+}
+
 bool backup_is_going(const struct backup_point *point)
 {
 	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_REMOVING, point->path);
+	_cleanup_(freep) char *warning = mem_printf("%s/" BACKUP_WARNING, point->path);
 
 	for (size_t i = 0; i < point->n_disks; i++)
 		if (point->disks[i].heir)
 			return true;
-	return access(mark, F_OK) == 0;
+	return access(mark, F_OK) == 0 || access(warning, F_OK) == 0;
 }
 
 static const struct backup_disk *lowest_disk(const struct join *join)
@@ -214,13 +241,15 @@ static int join_in_place(const struct join *join, struct buf *why)
 	const struct backup_chain *chain = &join->chain;
 	int r = prepare_in_place(join, &(uint64_t){ 0 }, why);
 	_cleanup_(buf_free) struct buf failure = { 0 };
-	struct backup_sum sum;
+	struct backup_sum sum = { 0 };
 
 	if (r < 0)
 		return r;
-	for (size_t i = 1; i < join->n; i++)
+	for (size_t i = 1; r == 0 && i < join->n; i++) {
 		backup_mark_going(chain->points[i]);
-	r = backup_absorb(chain, join->n, join->target, join->progress, &sum, &failure);
+		r = warn_readers(chain->points[i], &failure);
+	}
+	r = r ?: backup_absorb(chain, join->n, join->target, join->progress, &sum, &failure);
 	if (r < 0)
 		return explain(join, r, &failure, why);
 	return switch_image(join, chain->images[join->n - 1], &sum,

@@ -11,6 +11,8 @@
 
 /* A file in a point that the next removal is to finish. */
 #define BACKUP_REMOVING ".removing"
+/* A file in a point whose disks may be wrong. It has no dot, so copies of the store have it. */
+#define BACKUP_WARNING "removing.txt"
 
 /* Writes a new image, and changes no other point. For a draft, the shared lock will do. */
 int backup_join(const struct backup_point *child, const char *target, size_t n,
@@ -36,6 +38,8 @@ int backup_join_finish(const struct backup_point *point, const struct backup_pro
 		       struct buf *why);
 
 void backup_mark_going(const struct backup_point *point);
+/* Takes the marks back, after a removal that has failed before it changed an image. */
+void backup_unmark_going(const struct backup_point *point);
 /* Whether its removal has begun. */
 bool backup_is_going(const struct backup_point *point);
 

@@ -113,15 +113,23 @@ static int free_others(const struct backup_catalogue *catalogue, const struct ba
 
 /* ---------------------------------------------------------------- removing */
 
-static bool has_given_an_image_away(const char *path)
+/* Whether it, or a point below it, has an image that takes in the data of a later one. */
+static bool may_show_newer_data(const char *vm_path, const struct backup_point *point)
 {
-	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(backup_catalogue_free) struct backup_catalogue now = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	backup_point_open(path, &point, &why);
-	for (size_t i = 0; point && i < point->n_disks; i++)
-		if (point->disks[i].heir)
-			return true;
+	if (backup_catalogue_read(vm_path, &now, &why) < 0)
+		return true;
+	for (size_t i = 0; i < now.n && now.points[i]->sequence <= point->sequence; i++)
+		for (size_t k = 0; k < now.points[i]->n_disks; k++) {
+			const char *name = now.points[i]->disks[k].heir;
+			const struct backup_point *heir =
+				name ? backup_catalogue_find(&now, name) : NULL;
+
+			if (name && (!heir || heir->flaw || heir->sequence > point->sequence))
+				return true;
+		}
 	return false;
 }
 
@@ -129,7 +137,6 @@ static int remove_point(const char *vm_path, const char *name,
 			const struct backup_progress *progress, struct buf *why)
 {
 	_cleanup_(backup_catalogue_free) struct backup_catalogue catalogue = { 0 };
-	_cleanup_(freep) char *mark = NULL;
 	const struct backup_point *point;
 	int r = backup_catalogue_read(vm_path, &catalogue, why);
 	bool was_going;
@@ -142,7 +149,6 @@ static int remove_point(const char *vm_path, const char *name,
 	if (backup_pin_read(point).is_pinned)
 		return backup_fail(why, -EBUSY,
 				   "%s is pinned: run clusterctl vm backup unpin first", name);
-	mark = mem_printf("%s/" BACKUP_REMOVING, point->path);
 	was_going = backup_is_going(point);
 	backup_mark_going(point);
 	r = free_others(&catalogue, point, progress, why);
@@ -151,9 +157,9 @@ static int remove_point(const char *vm_path, const char *name,
 			   name);
 	if (r == 0 && (r = backup_discard(point->path, progress)) < 0)
 		backup_fail_at(why, r, point->path);
-	/* The mark also warns those who read the images by hand. */
-	if (r < 0 && !(was_going && r == -EINPROGRESS) && !has_given_an_image_away(point->path))
-		unlink(mark);
+	/* The marks also warn those who read the images by hand. */
+	if (r < 0 && !(was_going && r == -EINPROGRESS) && !may_show_newer_data(vm_path, point))
+		backup_unmark_going(point);
 	return r;
 }
 

@@ -52,8 +52,9 @@ static bool files_are_valid(const struct backup_point *point)
 	for (size_t i = 0; i < point->n_files; i++) {
 		const struct backup_file *file = &point->files[i];
 
-		/* A removal would take it for a leftover of the record, or for a pin. */
-		if (strstr(file->name, BACKUP_RECORD) || strcmp(file->name, BACKUP_PIN_FILE) == 0)
+		/* A removal would take it for a leftover of the record, a pin or its own mark. */
+		if (strstr(file->name, BACKUP_RECORD) || strcmp(file->name, BACKUP_PIN_FILE) == 0 ||
+		    strcmp(file->name, BACKUP_WARNING) == 0)
 			return false;
 		if (!backup_point_disk_of(point, file) &&
 		    (file->sum.length > SMALL_FILE_MAX || strstr(file->name, BACKUP_IMAGE_ENDING)))

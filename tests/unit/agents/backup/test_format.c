@@ -27,7 +27,8 @@
 #include "tests/unit/unit.h"
 
 #define KEEP WIRE__BACKUP_ORDER__STEP__KEEP
-#define NO_LEFTOVERS "test -z \"$(find store -name '.*' ! -name .lock ! -name '*-store')\""
+#define NO_LEFTOVERS                                                                               \
+	"test -z \"$(find store -name '.*' ! -name .lock ! -name '*-store' -o -name 'removing*')\""
 #define PASSPHRASE "five words make a passphrase"
 
 enum { DIED = 9 };
@@ -179,11 +180,16 @@ static void test_each_crash_point(void)
 		for (int job = 1; job <= 2; job++) {
 			if (access(scene.points[job], F_OK) < 0)
 				continue;
-			if (check_job(&scene, job) < 0)
-				void_points++;
-			else
+			if (check_job(&scene, job) == 0) {
 				CU_ASSERT(scene_is_true(&scene, (uint64_t)job));
+				continue;
+			}
+			void_points++;
+			CU_ASSERT(shell("ls %s | grep -q removing", scene.points[job]));
 		}
+		/* The guide's examples copy a store without these files. */
+		if (step % 2 == 0)
+			CU_ASSERT(shell("rm -f " SCENE_VM "/*/.removing"));
 		if (step % 3 == 0)
 			CU_ASSERT(shell("rm " SCENE_VM "/*/*.sums"));
 		CU_ASSERT(scene_step(&scene, KEEP) && !*scene.reply->text);
