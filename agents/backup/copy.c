@@ -437,6 +437,39 @@ static int choose_format(struct drafting *drafting)
 				       &drafting->why);
 }
 
+/*
+ * The keys are in the cluster's records, so a VM that was restored elsewhere, or a cluster that was
+ * restored from older records, may encrypt otherwise although nobody has asked for that.
+ */
+static void point_out_other_encryption(const struct drafting *drafting)
+{
+	const struct backup_catalogue *catalogue = drafting->catalogue;
+	const struct backup_point *before = backup_catalogue_newest(catalogue);
+	const Wire__BackupOrder *order = drafting->work->order;
+	bool is_decided = order->rules && order->rules->keys;
+
+	/* Until somebody has turned encryption on or off here, each backup warns. */
+	for (size_t i = 0; !is_decided && i < catalogue->n; i++)
+		if (backup_point_is_encrypted(catalogue->points[i]))
+			before = catalogue->points[i];
+	if (!before || !backup_point_is_foreign(before, order->cluster) ||
+	    backup_encryption_equal(&before->encryption, &drafting->draft->encryption))
+		return;
+	if (!backup_point_is_encrypted(drafting->draft))
+		backup_work_remark(drafting->work,
+				   "this backup is not encrypted, although restore point %s is: "
+				   "run clusterctl vm backup encrypt%s", before->name,
+				   is_decided ? "" : ", or confirm with its option --off");
+	else if (backup_point_is_encrypted(before) || !*before->from)
+		backup_work_remark(drafting->work,
+				   "this backup is encrypted with the last passphrase in this "
+				   "cluster's records, but restore point %s %s: if you do not know "
+				   "that passphrase, run clusterctl vm backup encrypt",
+				   before->name,
+				   backup_point_is_encrypted(before) ? "has another key"
+								     : "is not encrypted");
+}
+
 /* Each backup looks, so that a header is repaired while its copy is still intact. */
 static void mend_headers(struct backup_work *work, const char *vm_path)
 {
@@ -475,6 +508,7 @@ static int write_draft(struct drafting *drafting)
 		return r;
 	drafting->catalogue = &catalogue;
 	point_out_loss(work, &catalogue);
+	point_out_other_encryption(drafting);
 	newest = backup_catalogue_newest(&catalogue);
 	describe(work, backup_catalogue_next_sequence(&catalogue), drafting->draft);
 	if (newest && !order->full && strcmp(newest->uuid, work->domain->uuid) == 0 &&

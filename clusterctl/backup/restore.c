@@ -377,6 +377,8 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 			"or replaced that disk, or the guest ejected it. To find a restore point "
 			"that is not partial, run clusterctl vm backup list %s",
 			restore->found.name);
+	if (!cli_has(call, "to"))
+		unlock_warn_of_next_backups(ctl, point);
 	found_point_mend(ctl, &restore->found);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		if (target ? strcmp(point->disks[i].target, target) == 0

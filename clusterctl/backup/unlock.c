@@ -29,23 +29,58 @@ bool store_has_format_2(struct ctl *ctl, json_t **ret_keys, struct ctl_error *re
 	return false;
 }
 
-void unlock_by_cluster(struct ctl *ctl)
+/* Returns what a point would say of the last one; it is plain if that does not open. */
+static struct backup_encryption add_keys(const json_t *keys)
 {
-	_cleanup_(ctl_error_free) struct ctl_error ignored = { 0 };
 	_cleanup_(conf_free) struct conf conf = { 0 };
-	_cleanup_(json_decrefp) json_t *keys = NULL;
+	struct backup_encryption last = { 0 };
 	char why[CONF_WHY_SIZE];
 	const json_t *key;
 	size_t i;
 
 	conf_of_node(&conf, why);
-	store_has_format_2(ctl, &keys, &ignored);
 	json_array_foreach(json_object_get(keys, "keys"), i, key) {
 		_cleanup_(seal_wipe) struct seal seal = { 0 };
 
+		last = (struct backup_encryption){ 0 };
 		if (seal_unwrap_by_file(json_string_value(key) ?: "", conf.secret_key, &seal) == 0)
-			backup_keys_add(&seal);
+			last = backup_keys_add(&seal);
 	}
+	return last;
+}
+
+void unlock_by_cluster(struct ctl *ctl)
+{
+	_cleanup_(ctl_error_free) struct ctl_error ignored = { 0 };
+	_cleanup_(json_decrefp) json_t *keys = NULL;
+
+	store_has_format_2(ctl, &keys, &ignored);
+	add_keys(keys);
+}
+
+void unlock_warn_of_next_backups(struct ctl *ctl, const struct backup_point *point)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(json_decrefp) json_t *keys = NULL;
+	struct backup_encryption next;
+
+	if (!backup_point_is_encrypted(point))
+		return;
+	if (!store_has_format_2(ctl, &keys, &error) && strcmp(error.code, "wrong-state") != 0) {
+		ctl_say("Warning: %s is encrypted, and it is unknown whether new backups will "
+			"be: %s", point->name, error.text);
+		return;
+	}
+	next = add_keys(keys);
+	if (!field_true(keys, "encrypts"))
+		ctl_say("Warning: %s is encrypted, but new backups of %s will not be encrypted, "
+			"because this cluster has encryption turned off. To turn it on, run "
+			"clusterctl vm backup encrypt", point->name, point->vm);
+	else if (*next.key_id && !backup_encryption_equal(&next, &point->encryption))
+		ctl_say("Warning: new backups of %s will not have the key of %s, but that of the "
+			"last passphrase in this cluster's records. If you do not know that "
+			"passphrase, set one with clusterctl vm backup encrypt", point->vm,
+			point->name);
 }
 
 static bool may_ask(const struct cli_call *call)

@@ -6,6 +6,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/backup/unlock.h"
 #include "clusterctl/client/confirm.h"
 #include "clusterctl/cmd/cluster_rekey.h"
 #include "clusterctl/cmdtable/commands.h"
@@ -166,6 +167,21 @@ static bool replace_keys(struct rebuilding *rebuilding, struct ctl_error *ret_er
 	       rekey_run(rebuilding->ctl, &rebuilding->steps, ret_error);
 }
 
+/* The archive may be older than the last vm backup encrypt, which is then undone. */
+static void say_encryption(struct ctl *ctl)
+{
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	_cleanup_(json_decrefp) json_t *keys = NULL;
+
+	if (store_has_format_2(ctl, &keys, &error))
+		ctl_say("new backups of VMs are %s: if you have changed that since, run "
+			"clusterctl vm backup encrypt again",
+			field_true(keys, "encrypts")
+				? "encrypted with the passphrase that they had at the time of the "
+				  "cluster backup"
+				: "not encrypted, as at the time of the cluster backup");
+}
+
 static void say_next_steps(const struct rebuilding *rebuilding)
 {
 	const char *self = field_text(rebuilding->wanted, "node");
@@ -180,6 +196,7 @@ static void say_next_steps(const struct rebuilding *rebuilding)
 			ctl_say("node %s has no server yet: on its replacement, run clusterctl "
 				"join --replace %s",
 				field_text(node, "name"), field_text(node, "name"));
+	say_encryption(rebuilding->ctl);
 	ctl_say("next: add a volume, then run clusterctl vm backup restore --all (see "
 		"disaster-recovery.md)");
 }

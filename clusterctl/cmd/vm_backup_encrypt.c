@@ -57,6 +57,25 @@ static void name_other_sites(struct ctl *ctl)
 				field_text(peer, "name"));
 }
 
+static bool has_cluster_backup(struct ctl *ctl)
+{
+	_cleanup_(ctl_error_free) struct ctl_error ignored = { 0 };
+	_cleanup_(json_decrefp) json_t *status = NULL;
+
+	return ctl_ask_object(ctl, ctl_request("status"), &status, &ignored) &&
+	       field_number(json_object_get(status, "cluster_backup"), "last_ms");
+}
+
+static int set_key(struct ctl *ctl, const char *key, bool is_change, const struct change *change)
+{
+	int exit = change_command(ctl, "backup_encrypt", json_pack("{s:s}", "key", key), change);
+
+	if (exit == EXIT_OK && is_change && !cli_has(ctl->call, "plan") && has_cluster_backup(ctl))
+		ctl_say("A cluster restore from an existing cluster backup would undo this change: "
+			"create a new one with clusterctl cluster backup now");
+	return exit;
+}
+
 int cmd_vm_backup_encrypt(struct ctl *ctl, const struct cli_call *call)
 {
 	struct change change = { .name = "new restore points",
@@ -69,8 +88,7 @@ int cmd_vm_backup_encrypt(struct ctl *ctl, const struct cli_call *call)
 	if (!store_has_format_2(ctl, &record, &error))
 		return ctl_fail(ctl, &error);
 	if (cli_has(call, "off"))
-		return change_command(ctl, "backup_encrypt", json_pack("{s:s}", "key", ""),
-				      &change);
+		return set_key(ctl, "", field_true(record, "encrypts"), &change);
 	ctl_say("If you lose the passphrase, the backups are lost together with the cluster: "
 		"nobody can recover it. Keep it in a safe place off-site.");
 	ctl_say("The VMs' names, settings, tags and notes are not encrypted.");
@@ -82,6 +100,5 @@ int cmd_vm_backup_encrypt(struct ctl *ctl, const struct cli_call *call)
 	change.done = is_same ? "%s are already encrypted with this passphrase"
 			      : "%s are encrypted, beginning with a full backup of each VM; "
 				"earlier ones stay as they are";
-	return change_command(ctl, "backup_encrypt", json_pack("{s:s}", "key", key ?: "00"),
-			      &change);
+	return set_key(ctl, key ?: "00", !is_same, &change);
 }

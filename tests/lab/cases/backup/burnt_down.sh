@@ -138,7 +138,8 @@ head -c 1000 "$(archives | tail -n 1)" >"$folder/2100-01-01T000000-999999.cluste
 refused 1 "is damaged.*newest intact backup" typed n1 'cluster restore'
 rm "$folder/2100-01-01T000000-999999.cluster"
 equal "what the refusals have left" "" "$(lab exec n1 find /var/lib/clusterd /etc/clusterd -name '*.key' -o -name '*.db')"
-has "a restore without --new-keys" 'has its old keys' "$(ctl cluster restore /var/vault --link "$new_address" \
+has "a restore without --new-keys" 'has its old keys.*new backups of VMs are encrypted with' \
+	"$(ctl cluster restore /var/vault --link "$new_address" \
 	--yes "$cluster-is-off" --secret-stdin <<<"passphrase=$passphrase" 2>&1)"
 equal "the keys" "$keys" "$(lab exec n1 sha256sum /etc/clusterd/secret.key /etc/pki/CA/cacert.pem)"
 burn n1

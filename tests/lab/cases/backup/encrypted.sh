@@ -99,6 +99,14 @@ equal "these files" 2 "$(wc -l <<<"$sums")"
 equal "their sums" "$sums" "$(sums_of twin)"
 equal "the seed in the clear" "" "$(grep -rl someone "$vault" || true)"
 
+note "a restore says if the next backups will be encrypted otherwise"
+warnings() { ctl vm backup restore small --as other --plan 2>&1 | grep 'vm backup encrypt' || true; }
+equal "with the same key" "" "$(warnings)"
+done_ ctl vm backup encrypt --off
+has "without encryption" 'will not be encrypted' "$(warnings)"
+done_ ctl vm backup encrypt --secret-stdin <<<"passphrase=these words are the next ones"
+has "with another passphrase" 'will not have the key of' "$(warnings)"
+
 note "a second site encrypts by its own passphrase"
 done_ ctl replica remove $name
 done_ far ctl vm backup encrypt --secret-stdin <<<"passphrase=the words of the far site"

@@ -365,6 +365,46 @@ static void test_encrypted(void)
 	scene_end(&scene);
 }
 
+/* Whether the next backup says these words; NULL: whether it says nothing. */
+static bool next_backup_says(struct scene *scene, const char *words)
+{
+	bool says = scene_copy(scene) && (words ? scene_said(scene, words) : !*scene->reply->text);
+
+	return scene_step(scene, KEEP) && says;
+}
+
+static void test_other_encryption_is_told(void)
+{
+	struct scene scene;
+
+	scene_begin(&scene);
+	scene.order.cluster = (char *)"aaaaaaaa-0000-4000-8000-000000000001";
+	scene_use_format_2(&scene, NULL);
+	CU_ASSERT(next_backup_says(&scene, NULL));
+	scene_use_format_2(&scene, PASSPHRASE);
+	CU_ASSERT(next_backup_says(&scene, NULL));
+
+	scene.order.cluster = (char *)"aaaaaaaa-0000-4000-8000-000000000002";
+	scene_use_format_2(&scene, "an earlier passphrase");
+	CU_ASSERT(next_backup_says(&scene, "has another key") && next_backup_says(&scene, NULL));
+
+	scene.order.cluster = (char *)"aaaaaaaa-0000-4000-8000-000000000003";
+	scene_use_format_2(&scene, NULL);
+	for (int i = 0; i < 2; i++)
+		CU_ASSERT(next_backup_says(&scene, "this backup is not encrypted"));
+	scene.keys.encrypts = false;
+	scene.rules.keys = &scene.keys;
+	CU_ASSERT(next_backup_says(&scene, NULL));
+
+	scene.order.cluster = (char *)"aaaaaaaa-0000-4000-8000-000000000004";
+	scene.keys.encrypts = true;
+	CU_ASSERT(next_backup_says(&scene, "is not encrypted: if you do not know"));
+	scene.order.cluster = (char *)"aaaaaaaa-0000-4000-8000-000000000005";
+	scene.keys.encrypts = false;
+	CU_ASSERT(next_backup_says(&scene, "this backup is not encrypted"));
+	scene_end(&scene);
+}
+
 /* The next backup stays encrypted even if somebody has forged an image in the store. */
 static void test_forged_inner_image(void)
 {
@@ -596,6 +636,7 @@ UNIT_MAIN("agents/backup/format",
 	  { "pinned", test_pinned },
 	  { "damage-gets-no-new-sum", test_damage_gets_no_new_sum },
 	  { "encrypted", test_encrypted },
+	  { "other-encryption-is-told", test_other_encryption_is_told },
 	  { "forged-inner-image", test_forged_inner_image },
 	  { "damaged-table-is-not-built-on", test_damaged_table_is_not_built_on },
 	  { "headers-are-repaired", test_headers_are_repaired },
