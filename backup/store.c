@@ -12,6 +12,8 @@
 #include "base/text.h"
 #include "file/file.h"
 
+#define DEMAND ".lock-demand"
+
 int backup_store_list(const char *store, struct backup_vms *ret, struct buf *why)
 {
 	_cleanup_(argv_free) struct argv names = { 0 };
@@ -204,6 +206,30 @@ int backup_lock(const char *vm_path, enum backup_lock kind, int *ret_fd, struct 
 	return backup_fail(why, -EBUSY, "%s in %s: try again when that has finished",
 			   is_shared ? "a backup is being removed"
 				     : "a backup is being read, written or removed", vm_path);
+}
+
+/* The demand is a lock, too, so that it ends with its process. */
+int backup_lock_demand(const char *vm_path)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/" DEMAND, vm_path);
+	struct stat st;
+	int fd;
+
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return -1;
+	fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0600);
+	if (fd >= 0 && fcntl(fd, F_OFD_SETLK, &(struct flock){ .l_type = F_RDLCK }) < 0)
+		closep(&fd);
+	return fd;
+}
+
+bool backup_lock_is_demanded(const char *vm_path)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/" DEMAND, vm_path);
+	_cleanup_(closep) int fd = file_open_regular(path);
+	struct flock probe = { .l_type = F_WRLCK };
+
+	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &probe) == 0 && probe.l_type != F_UNLCK;
 }
 
 int backup_point_open_locked(const char *path, struct backup_point **ret, int *ret_fd,

@@ -63,6 +63,12 @@ char *backup_names_text(const struct argv *names);
  */
 enum backup_lock { BACKUP_LOCK_SHARED, BACKUP_LOCK_EXCLUSIVE };
 int backup_lock(const char *vm_path, enum backup_lock kind, int *ret_fd, struct buf *why);
+/*
+ * Asks the retention of a backup to give up its exclusive lock, until the returned descriptor is
+ * closed. That is -1 if the store does not allow it.
+ */
+int backup_lock_demand(const char *vm_path);
+bool backup_lock_is_demanded(const char *vm_path);
 /* Takes the shared lock of the point's VM, and then opens the point. */
 int backup_point_open_locked(const char *path, struct backup_point **ret, int *ret_fd,
 			     struct buf *why);

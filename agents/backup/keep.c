@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agents/backup/removals.h"
 #include "agents/backup/work.h"
@@ -17,6 +18,7 @@
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "file/file.h"
+#include "process/clock.h"
 
 /* Peers need these as the base of the next point that they get. */
 static void keep_pinned(const struct backup_work *work, const char *vm_path,
@@ -133,6 +135,43 @@ static int remove_and_tell(struct backup_work *work, const char *vm_path,
 	return r;
 }
 
+struct yielding {
+	struct backup_work *work;
+	const char *vm_path;
+	struct backup_progress alive;
+	uint64_t next_ms;
+};
+
+/* A merge can take hours, and survives the death of its process at any moment. */
+static void yield_to_restore(void *context, uint64_t bytes)
+{
+	enum { LOOK_MS = 500 };
+	struct yielding *yielding = context;
+
+	backup_progress_step(&yielding->alive, bytes);
+	if (clock_ms() < yielding->next_ms)
+		return;
+	yielding->next_ms = clock_ms() + LOOK_MS;
+	if (!backup_lock_is_demanded(yielding->vm_path))
+		return;
+	backup_work_remark(yielding->work, "the removal of older backups gave way to a restore, "
+			   "and continues after the next backup");
+	backup_work_end(yielding->work);
+	_exit(0);
+}
+
+static int remove_or_yield(struct backup_work *work, const char *vm_path,
+			   const struct retention *retention, struct buf *why)
+{
+	struct yielding yielding = { .work = work, .vm_path = vm_path, .alive = work->alive };
+	int r;
+
+	work->alive = (struct backup_progress){ yield_to_restore, &yielding };
+	r = remove_and_tell(work, vm_path, retention, why);
+	work->alive = yielding.alive;
+	return r;
+}
+
 static void apply_retention(struct backup_work *work, const char *vm_path)
 {
 	const char *keep = *work->order->keep ? work->order->keep : RETENTION_DEFAULT;
@@ -146,7 +185,7 @@ static void apply_retention(struct backup_work *work, const char *vm_path)
 	if (r == 0)
 		r = backup_lock(vm_path, BACKUP_LOCK_EXCLUSIVE, &lock, &why);
 	if (r == 0)
-		r = remove_and_tell(work, vm_path, &retention, &why);
+		r = remove_or_yield(work, vm_path, &retention, &why);
 	if (r == 0)
 		return;
 	if (r != -EBUSY)

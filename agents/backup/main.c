@@ -57,10 +57,8 @@ become_worker(const struct watch *watch, void (*run)(struct backup_work *work))
 	if (run != merge_room_watch)
 		priority_give_way();
 	run(&work);
-	if (work.text.len)
-		snprintf(work.board->text, sizeof(work.board->text), "%s", buf_str(&work.text));
 	if (run != merge_room_watch)
-		work.board->ended = true;
+		backup_work_end(&work);
 	_exit(0);
 }
 

@@ -43,6 +43,13 @@ int backup_work_lock(struct backup_work *work, const char *vm_path, int *ret_fd,
 	return r;
 }
 
+void backup_work_end(const struct backup_work *work)
+{
+	if (work->text.len)
+		snprintf(work->board->text, sizeof(work->board->text), "%s", buf_str(&work->text));
+	work->board->ended = true;
+}
+
 bool backup_order_is_at_rest(const Wire__BackupOrder *order)
 {
 	return *order->xml;

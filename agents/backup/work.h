@@ -52,6 +52,8 @@ void backup_work_succeed(struct backup_work *work, const struct backup_point *po
 bool backup_order_is_at_rest(const Wire__BackupOrder *order);
 /* Waits for the VM's shared lock. That is no progress, so the main process ends it in time. */
 int backup_work_lock(struct backup_work *work, const char *vm_path, int *ret_fd, struct buf *why);
+/* Puts the text on the board, as the worker's last deed. */
+void backup_work_end(const struct backup_work *work);
 /* Adds a sentence to the text. */
 void backup_work_remark(struct backup_work *work, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

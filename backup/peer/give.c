@@ -151,7 +151,12 @@ int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 	    !is_theirs(visit, backup_vms_find(&vms, uuid)))
 		return backup_fail(why, -ENOENT, "the vault has no such backup of this cluster");
 	path = mem_printf("%s/%s", backup_vms_find(&vms, uuid)->path, name);
-	r = backup_point_open_locked(path, &point, &lock, why);
+	/* A restore waits for the merges of an expiry as long as its cluster stays on the line. */
+	do {
+		buf_reset(why);
+		r = peer_admit_lock(visit, backup_vms_find(&vms, uuid)->path, false, &lock, why);
+	} while (r == -EBUSY && !visit->line->error);
+	r = r ?: backup_point_open(path, &point, why);
 	if (r < 0)
 		return r;
 	peer_mend_headers(visit, backup_vms_find(&vms, uuid)->path,

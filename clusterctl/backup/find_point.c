@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/backup/find_point.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "backup/file.h"
@@ -9,8 +10,9 @@
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/vm/identity.h"
 #include "file/file.h"
+#include "process/clock.h"
 
-enum { NAMED_MAX = 6 };
+enum { NAMED_MAX = 6, LOCK_RETRY_MS = 200 };
 
 struct choice {
 	const struct stored_vm *vm;
@@ -115,9 +117,49 @@ static const char *name_for(const struct find_query *query, const struct stored_
 	return query->name && strcasecmp(query->name, vm->uuid) != 0 ? query->name : point->vm;
 }
 
-bool find_point(struct ctl *ctl, const struct find_query *query, struct found_point *ret,
-		struct ctl_error *ret_error)
+static int await_lock(struct ctl *ctl, const char *vm_path, enum reader_rank rank, int *ret_fd,
+		      struct buf *why)
 {
+	_cleanup_(closep) int demand __attribute__((unused)) =
+		rank == READER_OUTRANKS ? backup_lock_demand(vm_path) : -1;
+	int r = -EBUSY;
+
+	ctl_say("Waiting: a restore point is being removed in %s", vm_path);
+	/* The daemon closes a connection that is idle for long. */
+	ctl_disconnect(ctl);
+	while (r == -EBUSY && (!ctl->end_ms || clock_ms() < ctl->end_ms)) {
+		clock_sleep(LOCK_RETRY_MS);
+		buf_reset(why);
+		r = backup_lock(vm_path, BACKUP_LOCK_SHARED, ret_fd, why);
+	}
+	return r;
+}
+
+int store_lock_point(struct ctl *ctl, const struct backup_point *point, enum reader_rank rank,
+		     int *ret_fd, struct buf *why)
+{
+	_cleanup_(freep) char *vm_path = file_path_above(point->path);
+	_cleanup_(buf_free) struct buf failure = { 0 };
+	int fd = -1, r = backup_lock(vm_path, BACKUP_LOCK_SHARED, &fd, &failure);
+
+	if (r == -EBUSY)
+		r = cli_has(ctl->call, "plan") ? 0 : await_lock(ctl, vm_path, rank, &fd, &failure);
+	if (r < 0)
+		return backup_fail(why, r, "%s", buf_str(&failure));
+	if (backup_point_is_gone(point->path)) {
+		closep(&fd);
+		return backup_fail(why, -ENOENT,
+				   "%s has just been removed: run clusterctl vm backup list to see "
+				   "the other restore points", point->name);
+	}
+	*ret_fd = fd;
+	return 0;
+}
+
+bool find_point(struct ctl *ctl, const struct find_query *query, enum reader_rank rank,
+		struct found_point *ret, struct ctl_error *ret_error)
+{
+	_cleanup_(backup_point_freep) struct backup_point *before = NULL;
 	_cleanup_(stored_vms_free) struct stored_vms vms = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 	const struct backup_point *point;
@@ -134,12 +176,15 @@ bool find_point(struct ctl *ctl, const struct find_query *query, struct found_po
 	    !choose_point(&vms, query->point, &vm, &point, ret_error))
 		return false;
 	ret->watch = store_watch_begin(ctl, vm->path);
-	r = backup_point_open_locked(point->path, &ret->point, &ret->lock, &why);
+	/* A directory that holds no points gets no lock file. */
+	r = backup_point_open(point->path, &before, &why)
+		    ?: store_lock_point(ctl, point, rank, &ret->lock, &why);
+	ret->is_held = r == 0;
+	r = r ?: backup_point_open(point->path, &ret->point, &why);
 	if (r < 0) {
 		*ret_error = store_error(r, &why);
 		return false;
 	}
-	ret->is_held = true;
 	ret->name = mem_strdup(name_for(query, vm, ret->point));
 	if (strcmp(ret->point->uuid, vm->uuid) == 0)
 		return true;

@@ -20,9 +20,19 @@ struct found_point {
 	struct store_watch *watch;	/* ends clusterctl if the store hangs (store_watch.h) */
 };
 
+/* What a reader does about a removal of points. Only the retention of a backup gives way. */
+enum reader_rank { READER_WAITS, READER_OUTRANKS };
+
+/*
+ * Takes the shared lock for that point of the VM, and waits for a removal until --timeout. A plan
+ * goes on without the lock instead, and gets -1. -ENOENT: the point is gone.
+ */
+int store_lock_point(struct ctl *ctl, const struct backup_point *point, enum reader_rank rank,
+		     int *ret_fd, struct buf *why);
+
 /* *ret is zero before, and the caller frees it in any case. */
-bool find_point(struct ctl *ctl, const struct find_query *query, struct found_point *ret,
-		struct ctl_error *ret_error);
+bool find_point(struct ctl *ctl, const struct find_query *query, enum reader_rank rank,
+		struct found_point *ret, struct ctl_error *ret_error);
 /*
  * Mends the headers of a VM's images as backup/headers.h says, and warns of each damaged one.
  * A plan repairs nothing. The caller has the lock.

@@ -364,7 +364,7 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 		return false;
 	query.vms = import->vms;
 	query.volumes = import->volumes;
-	if (!find_point(ctl, &query, &restore->found, ret_error) ||
+	if (!find_point(ctl, &query, READER_OUTRANKS, &restore->found, ret_error) ||
 	    !has_disk(restore->found.point, target, ret_error) ||
 	    !unlock_point(ctl, restore->found.point, ret_error))
 		return false;

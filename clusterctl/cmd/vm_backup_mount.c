@@ -61,7 +61,8 @@ int cmd_vm_backup_mount(struct ctl *ctl, const struct cli_call *call)
 			      "installed on this node: run apt install guestmount");
 	if (guest_mount_check_directory(cli_word(call, call->words_n - 1), &directory, &why) < 0)
 		return refuse(ctl, EXIT_FAILED, "invalid", buf_str(&why));
-	if (!find_point(ctl, &query, &found, &error) || !unlock_point(ctl, found.point, &error))
+	if (!find_point(ctl, &query, READER_OUTRANKS, &found, &error) ||
+	    !unlock_point(ctl, found.point, &error))
 		return ctl_fail(ctl, &error);
 	found_point_mend(ctl, &found);
 	if (mount_point(ctl, found.point, directory, &why) < 0)

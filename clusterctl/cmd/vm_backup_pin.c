@@ -35,7 +35,8 @@ static int change_pin(struct ctl *ctl, const struct stored_vm *vm, const struct 
 	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) =
 		store_watch_begin(ctl, vm->path);
 	_cleanup_(closep) int lock = -1;
-	int r = backup_lock(vm->path, BACKUP_LOCK_SHARED, &lock, why);
+	int r = store_lock_point(ctl, point, change == PIN ? READER_OUTRANKS : READER_WAITS, &lock,
+				 why);
 
 	if (r < 0)
 		return r;

@@ -340,7 +340,12 @@ static void test_retention(void)
 	CU_ASSERT(scene_step(&scene, KEEP) && scene_said(&scene, "in use"));
 	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
 	closep(&lock);
+	lock = backup_lock_demand(SCENE_VM);
+	CU_ASSERT(scene_step(&scene, KEEP) && scene_said(&scene, "gave way to a restore"));
+	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
+	closep(&lock);
 	scene_backup(&scene);
+	CU_ASSERT(unlink(SCENE_VM "/.lock-demand") == 0);
 	CU_ASSERT_STRING_EQUAL(scene.reply->text, "");
 	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "3 4");
 	CU_ASSERT(scene_is_true(&scene, 3));

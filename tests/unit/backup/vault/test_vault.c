@@ -4,7 +4,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "backup/chain.h"
@@ -14,6 +16,7 @@
 #include "backup/peer/token.h"
 #include "backup/sums.h"
 #include "base/mem.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "tests/unit/backup/peer/sites.h"
 #include "tests/unit/unit.h"
@@ -507,10 +510,30 @@ static int fetch_as(const struct site *site)
 				&why);
 }
 
+/* A child has the lock of a removal, until the vault has once failed to get it. */
+static pid_t remove_until_awaited(void)
+{
+	_cleanup_(closep) int lock = -1, watch = inotify_init1(IN_CLOEXEC);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct inotify_event event;
+	pid_t child;
+
+	while (backup_lock(B_VM, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == -EBUSY)
+		clock_sleep(10);
+	CU_ASSERT(inotify_add_watch(watch, B_VM "/.lock", IN_CLOSE) >= 0);
+	child = fork();
+	if (child == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		_exit(read(watch, &event, sizeof(event)) < 0);
+	}
+	return child;
+}
+
 static void test_fetch(void)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(json_decrefp) json_t *rows = NULL;
+	pid_t remover;
 
 	begin();
 	step();
@@ -519,7 +542,9 @@ static void test_fetch(void)
 	CU_ASSERT(fetch_as(A) == -EREMOTE && fetch_as(C) == -EREMOTE);
 	CU_ASSERT(peer_fetch_list(&C->identity, &B->place, NULL, &rows, &why) == 0 &&
 		  json_array_size(rows) == 0);
-	CU_ASSERT(shell(VAULT "setup --allow-restore a=1h", sites_build) && fetch_as(A) == 0);
+	CU_ASSERT(shell(VAULT "setup --allow-restore a=1h", sites_build));
+	remover = remove_until_awaited();
+	CU_ASSERT(fetch_as(A) == 0 && waitpid(remover, NULL, 0) == remover);
 	CU_ASSERT(shell("qemu-img compare fetched/%s/vda.qcow2 a/vda.raw", A->point));
 	CU_ASSERT(shell(VAULT "setup --allow-restore a=1ms", sites_build));
 	CU_ASSERT_EQUAL(fetch_as(A), -EREMOTE);

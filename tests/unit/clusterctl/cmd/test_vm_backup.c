@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
 #include "domain/device/tpm.h"
+#include "file/file.h"
 #include "tests/unit/fake_daemon.h"
 #include "tests/unit/unit.h"
 
@@ -728,7 +729,9 @@ static void test_remove(void)
 	PLAY(.line = "vm backup remove web1 --all --yes" FROM, .exit = 1, .err = "is being read");
 	close(lock);
 	CU_ASSERT_EQUAL(backup_lock(here(HOME), BACKUP_LOCK_EXCLUSIVE, &lock, &why), 0);
-	PLAY(.line = "vm backup restore web1" FROM TO_FILE, .exit = 1, .err = "is being removed");
+	PLAY(.line = "vm backup restore web1 --timeout 1s" FROM TO_FILE, .exit = 1,
+	     .err = "is being removed");
+	PLAY(.line = "vm backup restore web1 --plan" FROM TO_FILE, .err = "would be restored");
 	close(lock);
 	CU_ASSERT_EQUAL(count(HOME "/*"), 3);
 
@@ -744,6 +747,49 @@ static void test_remove(void)
 	PLAY(.line = "vm backup remove web1 --all --yes" FROM,
 	     .err = "No backup of web1 will be left");
 	CU_ASSERT_EQUAL(count(HOME "/*"), 0);
+	argv_free(&texts);
+}
+
+/* A child has the exclusive lock until a reader demands it, and then deletes that point, if any. */
+static pid_t remove_until_demanded(const char *point)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(closep) int lock = -1;
+	const char *home = here(HOME);
+	pid_t child;
+
+	CU_ASSERT_EQUAL(backup_lock(home, BACKUP_LOCK_EXCLUSIVE, &lock, &why), 0);
+	child = fork();
+	if (child != 0)
+		return child;
+	alarm(60);
+	while (!backup_lock_is_demanded(home))
+		usleep(10000);
+	_exit(point && run("rm", "-r", point, NULL) != 0);
+}
+
+static void test_reader_awaits_a_removal(void)
+{
+	static const struct {
+		const char *removed;
+		struct scene scene;
+	} cases[] = {
+		{ NULL, { .line = "vm backup restore web1" FROM TO_FILE,
+			  .err = "is restored from " THIRD } },
+		{ NULL, { .line = "vm backup pin web1 " FIRST FROM, .err = "is pinned" } },
+		{ HOME "/" THIRD, { .line = "vm backup pin web1" FROM, .exit = 1,
+				    .err = THIRD " has just been removed" } },
+	};
+
+	set_up();
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		pid_t child = remove_until_demanded(cases[i].removed);
+		int status = -1;
+
+		play_all(&cases[i].scene, 1);
+		CU_ASSERT(waitpid(child, &status, 0) == child && status == 0);
+	}
+	CU_ASSERT(shows("@/data1/disk", "raw", 3));
 	argv_free(&texts);
 }
 
@@ -882,7 +928,9 @@ UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_ch
 	  { "in place", test_in_place }, { "other targets", test_other_targets },
 	  { "unknown outcome", test_unknown_outcome },
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
-	  { "forged", test_forged }, { "remove", test_remove }, { "empty store", test_empty_store },
+	  { "forged", test_forged }, { "remove", test_remove },
+	  { "reader-awaits-a-removal", test_reader_awaits_a_removal },
+	  { "empty store", test_empty_store },
 	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
 	  { "all, of others", test_all_of_others },
 	  { "waiting-vm-keeps-skipped-disk", test_waiting_vm_keeps_skipped_disk })
