@@ -31,9 +31,9 @@ static bool document_check(json_t *document, struct ctl_error *ret_error)
 	_cleanup_(buf_free) struct buf why = { 0 };
 
 	json_object_del(document, "name");
-	json_object_del(document, "etag");
 	json_object_del(document, "status");
-	if (json_object_size(document) != 1 || !json_object_get(document, "spec"))
+	if (json_object_size(document) != (json_object_get(document, "etag") ? 2 : 1) ||
+	    !json_object_get(document, "spec"))
 		return CTL_REFUSE(ret_error, "invalid", "the document must have the VM's fields "
 				  "below \"spec\", as in {\"spec\": {\"vcpus\": 2}}");
 	return vm_spec_check(json_object_get(document, "spec"), &why) ||
@@ -98,8 +98,7 @@ int cmd_vm_apply(struct ctl *ctl, const struct cli_call *call)
 	}
 	ctl_keep_warnings(warnings);
 	if (document_read(cli_word(call, 1), &document, &error) &&
-	    spec_plan_make(&plan, ctl, cli_word(call, 0), json_object_get(document, "spec"),
-			   &error))
+	    spec_plan_make(&plan, ctl, cli_word(call, 0), document, &error))
 		result = spec_plan_run(&plan, &error);
 	ctl_keep_warnings(NULL);
 	if (!result)

@@ -480,6 +480,8 @@ static const struct cli_command commands[] = {
 		.options = {
 			{ "if-match", "ETAG",
 			  "refuse if the VM has changed since vm spec printed this ETag" },
+			{ "overwrite", NULL,
+			  "detach disks even if the document's etag is out of date" },
 			{ "create-only", NULL, "refuse if the VM already exists" },
 			{ "clone-of", "VM", "begin a new VM as a clone of this one", CLI_VM },
 			{ "linked", NULL, "make that a linked clone of a template" },

@@ -119,6 +119,9 @@ static bool plan_begin_present(struct spec_plan *plan, struct ctl_error *ret_err
 				  "%s has changed since it was read, so nothing was done: read it "
 				  "again, and repeat the change",
 				  name);
+	/* Whoever passes the present ETag has seen the VM since the document was saved. */
+	plan->is_stale = !etag && plan->etag &&
+			 !json_equal(plan->etag, json_object_get(vm, "etag"));
 	return vm && plan_begin_with(plan, field_text(plan->record, "xml"), ret_error) &&
 	       spec_disks_choose(plan, ret_error);
 }
@@ -233,9 +236,36 @@ static void plan_compare(struct spec_plan *plan)
 						seed, "to", seed));
 }
 
-bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name, const json_t *given,
-		    struct ctl_error *ret_error)
+/* A list that was saved earlier lacks the disks that somebody has added since. */
+static bool plan_check_stale(const struct spec_plan *plan, struct ctl_error *ret_error)
 {
+	_cleanup_(buf_free) struct buf lost = { 0 };
+	const char *name = plan->import.name, *target;
+	json_t *path;
+
+	if (!plan->is_stale || !json_array_size(plan->changes))
+		return true;
+	json_object_foreach(plan->detached, target, path)
+		buf_printf(&lost, "%s%s", lost.len ? ", " : "",
+			   strcmp(target, "seed") == 0 ? "its cloud-init seed" : target);
+	if (lost.len && !cli_has(plan->import.call, "overwrite"))
+		return CTL_REFUSE(ret_error, "stale",
+				  "nothing was done: the document's etag is not the current one of "
+				  "%s, and applying it would %s %s. Repeat your change in a new "
+				  "output of clusterctl vm spec %s, or add --overwrite",
+				  name,
+				  cli_has(plan->import.call, "delete-disks") ? "detach and delete"
+									     : "detach",
+				  buf_str(&lost), name);
+	ctl_say("Warning: the document's etag is not the current one of %s, so it may undo later "
+		"changes%s%s", name, lost.len ? "; it detaches " : "", buf_str(&lost));
+	return true;
+}
+
+bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name,
+		    const json_t *document, struct ctl_error *ret_error)
+{
+	const json_t *etag = json_object_get(document, "etag");
 	struct import *import = &plan->import;
 
 	if (!import_begin(import, ctl, ctl->call, ret_error))
@@ -248,7 +278,8 @@ bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name, c
 	}
 	import->name = plan->disks.vm = plan->record ? field_text(plan->record, "name") : name;
 	import->done = "written";
-	plan->given = given;
+	plan->given = json_object_get(document, "spec");
+	plan->etag = json_is_null(etag) ? NULL : etag;
 	plan->source = (struct spec_source){ NULL, import->volumes, import->nodes, json_object() };
 	plan->growths = json_object();
 	plan->detached = json_object();
@@ -262,5 +293,5 @@ bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name, c
 	if (field_true(plan->after, "template") && !field_is(plan->after, "power", "stopped"))
 		return CTL_REFUSE(ret_error, "invalid",
 				  "a template never runs, so its power must be stopped");
-	return spec_live_decide(plan, ret_error);
+	return plan_check_stale(plan, ret_error) && spec_live_decide(plan, ret_error);
 }

@@ -18,6 +18,8 @@
 struct spec_plan {
 	struct import import;		/* the cluster, the name, the new definition and its seed */
 	const json_t *given;		/* the partial spec, after vm_spec_check() */
+	const json_t *etag;		/* of the document; NULL: it has none */
+	bool is_stale;			/* that is not the present one of the VM */
 	json_t *record;			/* NULL: the VM is new */
 	struct spec_source source;
 	struct clone *clone;		/* what a new VM begins as; NULL: an empty machine */
@@ -42,9 +44,12 @@ struct spec_plan {
 	bool leaves_behind;		/* a change waits that the essence does not show */
 };
 
-/* Reads the options of vm apply from ctl->call. The plan must be zeroed, and freed in any case. */
-bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name, const json_t *given,
-		    struct ctl_error *ret_error);
+/*
+ * The document has a "spec", and may have an "etag". The options of vm apply are read from
+ * ctl->call. The plan must be zeroed, and freed in any case.
+ */
+bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name,
+		    const json_t *document, struct ctl_error *ret_error);
 void spec_plan_free(struct spec_plan *plan);
 
 /* Carries the plan out, or with --plan has the cluster check it. Returns a VmApplied, or NULL. */

@@ -150,7 +150,7 @@ const struct route gate_routes[] = {
 			    "clone-of" },
 			  FLAG("linked", NULL, "build the clone's disks on the template's")),
 	  .body = FIELDS({ "spec", "VmSpec", .required = true }, { "name", "string", "ignored" },
-			 { "etag", "string", "ignored; send it as If-Match" },
+			 { "etag", "string", "only warns if outdated; send it as If-Match" },
 			 { "status", "VmStatus", "ignored" }) },
 	{ "POST", "/v1/vms/{name}/start", "startVm", gate_serve_change,
 	  "start a VM", "Change", .verb = "vm_want", .params = named, .query = changing,

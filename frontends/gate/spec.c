@@ -64,14 +64,19 @@ static int add_conditions(struct call *call, struct resource_line *line)
 
 void gate_serve_put_spec(struct call *call)
 {
-	_cleanup_(freep) char *spec = json_dumps(json_object_get(call->body, "spec"), JSON_COMPACT);
+	json_auto_t *document = json_pack("{sO sO*}", "spec", json_object_get(call->body, "spec"),
+					  "etag", json_object_get(call->body, "etag"));
+	_cleanup_(freep) char *text = json_dumps(document, JSON_COMPACT);
 	_cleanup_(gate_line_free) struct resource_line line = { 0 };
 	json_t *result;
 
 	if (gate_line_make(call, &line) < 0 || add_conditions(call, &line) < 0)
 		return;
+	/* Only If-Match refuses; an outdated etag in the body gets a warning. */
+	if (json_object_get(document, "etag"))
+		json_array_append_new(line.options, json_string("--overwrite"));
 	json_array_append_new(line.words, json_string("-"));
-	buf_printf(&line.input, "{\"spec\":%s}", spec);
+	buf_append_str(&line.input, text);
 	result = gate_line_run(call, &line);
 	if (call_header(call, "if-none-match") && field_is(call->error, "code", "exists"))
 		call->status = 412;

@@ -84,6 +84,8 @@ class Storage(ResourceTest):
         self.expect(400, f"PUT {path}", read, Idempotency_Key="1")
         self.expect(200, f"PUT {path}", {"spec": {"tags": ["x"]}}, If_Match=tag)
         self.expect(412, f"PUT {path}", read, If_Match=tag)
+        self.expect(200, f"PUT {path}", {"spec": {"disks": [*read["spec"]["disks"], DISK]}})
+        self.assertRegex(self.expect(200, f"PUT {path}?delete_disks=1", read)["warnings"][0], "etag.*detaches vdb")
         self.expect(201, "PUT /v1/vms/b/spec?clone_of=a", {"spec": {"power": "stopped"}})
         self.assertEqual(len(files()), 2)
         self.delete("/v1/vms/b?disks=1")

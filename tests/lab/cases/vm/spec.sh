@@ -55,6 +55,21 @@ equal "the changes" "memory_mib:now disks.vda.size_mib:now disks.vdd:now tags:no
 equal "the grown disk" $((16 << 20)) "$(stat -c %s "$lab_dir/shared/$name/vda.raw")"
 equal "a new secret" cloud_init:now "$(changes '"cloud_init": {"user_data": "#!/bin/sh"}' --delete-disks)"
 
+note "a saved document does not detach a disk that was added since"
+ctl vm spec $name | sed 's/"notes": *"[^"]*"/"notes": "saved"/' >"$scratch/saved.json"
+saved() { ctl vm apply $name - "$@" <"$scratch/saved.json"; }
+done_ ctl vm disk add $name shared:1M --target vdx
+old=$(etag)
+refused 1 'would detach vdx.*--overwrite' saved
+refused 1 'would detach vdx' saved --plan
+refused 1 'would detach and delete vdx' saved --delete-disks
+equal "the VM after these refusals" "$old" "$(etag)"
+done_ saved --if-match "$old" --plan
+has "the answer" 'Warning: .*etag.*detaches vdx' "$(saved --overwrite --delete-disks 2>&1)"
+equal "the warnings of a repetition" 0 "$(saved --json | field 'len(d["warnings"])')"
+done_ ctl vm set $name priority=low
+has "the answer" 'Warning: .*may undo later changes' "$(saved 2>&1)"
+
 note "data is deleted only on request"
 has "the answer" 'is kept: .*vdd' "$(apply '"disks": [{"target": "vda"}, {"target": "vdb"}]' 2>&1)"
 done_ apply '"disks": [{"target": "vda"}], "nics": [], "backup": {"skip": []}' --delete-disks
