@@ -119,7 +119,7 @@ static bool plan_begin_present(struct spec_plan *plan, struct ctl_error *ret_err
 				  "%s has changed since it was read, so nothing was done: read it "
 				  "again, and repeat the change",
 				  name);
-	/* Whoever passes the present ETag has seen the VM since the document was saved. */
+	/* A caller who passes the present ETag has seen the VM since the document was saved. */
 	plan->is_stale = !etag && plan->etag &&
 			 !json_equal(plan->etag, json_object_get(vm, "etag"));
 	return vm && plan_begin_with(plan, field_text(plan->record, "xml"), ret_error) &&

@@ -9,6 +9,7 @@
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/settings.h"
 #include "clusterd/core/vm/readiness.h"
+#include "clusterd/core/vm/start_queue.h"
 #include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 
@@ -159,15 +160,22 @@ static struct span *lane_of_node(struct timetable *table, uint32_t id)
 			     facts && facts->cpus && facts->cpus < n ? facts->cpus : n);
 }
 
-/* Only the volume of the first disk is counted; NULL: there is none, or it has room for all. */
-static struct span *lane_of_volume(struct timetable *table, const Wire__Vm *vm)
+/* A start takes a lane of its node, and one of each of its volumes that lacks room for all. */
+static struct span **lanes_of_start(struct timetable *table, const struct fate *fate, size_t *ret_n)
 {
-	size_t n = state_setting_number(table->state, SET_VOLUME_STARTS);
-	const Wire__Volume *volume = NULL;
+	size_t volumes = state_count(table->state, WIRE__TABLE__TABLE_VOLUME), n = 0;
+	size_t room = state_setting_number(table->state, SET_VOLUME_STARTS);
+	struct span **lanes = mem_new_array(struct span *, 1 + volumes);
 
-	if (n < table->n && vm->essence && vm->essence->n_disks)
-		volume = volume_of_path(table->state, vm->essence->disks[0]->source);
-	return volume ? earliest_lane(&table->volume_lanes, volume->id, n) : NULL;
+	lanes[n++] = lane_of_node(table, fate->to);
+	for (size_t i = 0; room < table->n && i < volumes; i++) {
+		const Wire__Volume *volume = state_at(table->state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (start_queue_counts_on(fate->vm, volume))
+			lanes[n++] = earliest_lane(&table->volume_lanes, volume->id, room);
+	}
+	*ret_n = n;
+	return lanes;
 }
 
 /* A VM that does not come back is waited for until it counts as late. */
@@ -192,12 +200,12 @@ static void schedule_start(struct timetable *table, const struct turn *turn)
 	struct span *parts = turn->fate->outage.parts;
 	uint64_t free_ms = parts[OUTAGE_NOTICE].ms + parts[OUTAGE_PROOF].ms;
 	struct span due = time_after_others(table, turn->fate->vm, free_ms), time = { due.ms };
-	struct span *lanes[] = { lane_of_node(table, turn->fate->to),
-				 lane_of_volume(table, turn->fate->vm) };
+	size_t n_lanes;
+	_cleanup_(freep) struct span **lanes = lanes_of_start(table, turn->fate, &n_lanes);
 
 	if (!turn->depth)
 		wait_for_span(&time, table->wave);
-	for (size_t i = 0; i < ARRAY_SIZE(lanes) && lanes[i]; i++)
+	for (size_t i = 0; i < n_lanes; i++)
 		wait_for_span(&time, *lanes[i]);
 	parts[OUTAGE_AFTER] = (struct span){ due.ms - free_ms, due.is_partial };
 	parts[OUTAGE_TURN] = (struct span){ time.ms - due.ms, time.is_partial };
@@ -205,7 +213,7 @@ static void schedule_start(struct timetable *table, const struct turn *turn)
 	parts[OUTAGE_START].is_partial |= outage_has_nfs_locks(table->state, turn->fate->vm);
 	time.ms += parts[OUTAGE_START].ms;
 	time.is_partial |= parts[OUTAGE_START].is_partial;
-	for (size_t i = 0; i < ARRAY_SIZE(lanes) && lanes[i]; i++)
+	for (size_t i = 0; i < n_lanes; i++)
 		*lanes[i] = time;
 	wait_for_span(&table->all_run, time);
 }

@@ -143,7 +143,7 @@ static bool is_about_to(const struct start_queue *turns, const Wire__Vm *vm)
 	       !order_awaited(turns->state, vm, turns->view, NULL);
 }
 
-static bool has_disk_on(const Wire__Vm *vm, const Wire__Volume *volume)
+bool start_queue_counts_on(const Wire__Vm *vm, const Wire__Volume *volume)
 {
 	const Wire__Essence *essence = vm->essence;
 
@@ -159,7 +159,8 @@ static void count_start(struct start_queue *turns, const Wire__Vm *vm, uint32_t 
 	turns->on_node[node]++;
 	for (size_t i = 0; i < state_count(turns->state, WIRE__TABLE__TABLE_VOLUME); i++)
 		turns->on_volume[i] +=
-			has_disk_on(vm, state_at(turns->state, WIRE__TABLE__TABLE_VOLUME, i));
+			start_queue_counts_on(vm,
+					      state_at(turns->state, WIRE__TABLE__TABLE_VOLUME, i));
 }
 
 void start_queue_take(struct start_queue *turns, const Wire__Vm *vm, uint32_t node)
@@ -225,7 +226,7 @@ static const Wire__Volume *full_volume(const struct start_queue *turns, const Wi
 	for (size_t i = 0; i < state_count(turns->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(turns->state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (turns->on_volume[i] >= max && has_disk_on(vm, volume))
+		if (turns->on_volume[i] >= max && start_queue_counts_on(vm, volume))
 			return volume;
 	}
 	return NULL;

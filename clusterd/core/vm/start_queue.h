@@ -59,6 +59,8 @@ void start_queue_forget(struct start_queue *turns);
 bool start_queue_later(const struct start_queue *turns, const Wire__Vm *vm);
 /* Do others wait for it, so that it had better go first among its equals? */
 bool start_queue_named(const struct start_queue *turns, const Wire__Vm *vm);
+/* Does its start take a place on that volume? */
+bool start_queue_counts_on(const Wire__Vm *vm, const Wire__Volume *volume);
 /* Is there no place for one more on its volumes, or on that node? */
 bool start_queue_full(const struct start_queue *turns, const Wire__Vm *vm, uint32_t node);
 /* The VM starts on that node: its places are taken. */

@@ -133,6 +133,33 @@ static void test_times(void)
 	world_free(world);
 }
 
+static json_int_t longest_turn_ms(const json_t *row)
+{
+	json_int_t most = 0;
+
+	for (size_t i = 0; outage_in(row, i); i++)
+		if (field_number(outage_in(row, i), "turn_ms") > most)
+			most = field_number(outage_in(row, i), "turn_ms");
+	return most;
+}
+
+/* The first drive of mail is on no volume, as an empty CD drive is. */
+static void test_turns_on_volume(void)
+{
+	struct world *world = begin(3, "nfs");
+	const json_t *row;
+
+	world_add_vm_on(world, "mail", "rbd:pool/mail", WORLD_LUN "mail.raw");
+	volume_fixture_put(world, "mail", 2);
+	row = row_of(world, "node/n2", "");
+	CU_ASSERT_EQUAL(longest_turn_ms(row), 0);
+	CU_ASSERT_STRING_EQUAL(world_set_cluster(world, "volume.starts", "1"), "");
+	world_settle(world, 1000);
+	row = row_of(world, "node/n2", "");
+	CU_ASSERT(longest_turn_ms(row) > 0);
+	world_free(world);
+}
+
 static void test_admission_by_domain(void)
 {
 	struct world *world = begin(3, "nfs");
@@ -152,4 +179,5 @@ UNIT_MAIN("clusterd/control/survives",
 	  { "volumes", test_volumes },
 	  { "planned-work", test_planned_work },
 	  { "times", test_times },
+	  { "turns-on-volume", test_turns_on_volume },
 	  { "admission-by-domain", test_admission_by_domain })
