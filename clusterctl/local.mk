@@ -85,6 +85,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/restore.c \
 	%D%/backup/restore.h \
 	%D%/backup/restore_all.c \
+	%D%/backup/restore_changes.c \
+	%D%/backup/restore_changes.h \
 	%D%/backup/restore_device.c \
 	%D%/backup/restore_device.h \
 	%D%/backup/restore_files.c \

@@ -161,7 +161,7 @@ static bool take_store(struct search *search, const char *store, const char *pat
 	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int r = backup_store_list(path, &vms, &why);
-	bool has_it;
+	size_t before = search->found->n;
 
 	if (r == -ENOENT)
 		buf_append_str(&why, ": mount the backup store, or specify another one with --from "
@@ -171,9 +171,15 @@ static bool take_store(struct search *search, const char *store, const char *pat
 		return true;
 	}
 	search->may_miss_store |= backup_store_check_mounted(path, &why) < 0;
-	has_it = search->query.is_uuid || backup_vms_find(&vms, search->uuid);
 	for (size_t i = 0; i < vms.n; i++)
-		if (!has_it || strcmp(vms.items[i].uuid, search->uuid) == 0)
+		if (strcmp(vms.items[i].uuid, search->uuid) == 0)
+			take_directory(search, store, vms.items[i].path, &vms.items[i]);
+	if (search->query.is_uuid || search->found->n > before)
+		return vms.n;
+	/* The directory of the cluster's VM stays when its last point is removed. */
+	search->found->has_emptied |= backup_vms_find(&vms, search->uuid) != NULL;
+	for (size_t i = 0; i < vms.n; i++)
+		if (strcmp(vms.items[i].uuid, search->uuid) != 0)
 			take_directory(search, store, vms.items[i].path, &vms.items[i]);
 	return vms.n;
 }
@@ -192,6 +198,7 @@ static void prefer_vm_of_cluster(struct search *search)
 		else
 			found->items[n++] = found->items[i];
 	found->n = n;
+	found->has_emptied &= !has_it;
 }
 
 /* ---- where ---- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Finds the directories of VMs in stores from what people type. A name means the cluster's VM if
- * that has a directory, and else each VM that had the name in one of its points.
+ * that has points, and else each VM that had the name in one of its points.
  */
 #ifndef CLUSTERCTL_BACKUP_FIND_VMS_H
 #define CLUSTERCTL_BACKUP_FIND_VMS_H
@@ -38,6 +38,7 @@ struct stored_vms {
 	struct stored_vm *items;
 	size_t n;
 	char *only;		/* the point that `from` is; NULL: it is none */
+	bool has_emptied;	/* these are of other VMs: the cluster's has an empty one */
 	/* Why a store or directory was not read; without a text: all were. */
 	struct ctl_error trouble;
 };

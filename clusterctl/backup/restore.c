@@ -175,6 +175,7 @@ static int take_disk(struct restore *restore, const struct backup_disk *disk, st
 		r = backup_chain_source(&chain, &source, why);
 	if (r < 0)
 		return r;
+	restore->files[restore->files_n].in_point = mem_strdup(disk->target);
 	copy = add_file(restore, disk->target, chain.images[0], "qcow2", disk->size);
 	copy->image.spelled = steal_ptr(source.name);
 	copy->image.object = steal_ptr(source.object);
@@ -221,6 +222,7 @@ static int add_small_file(struct restore *restore, const char *what, const char 
 	_cleanup_(seal_wipe_buf) struct buf clear = { 0 };
 	int r;
 
+	file->in_point = mem_strdup(name);
 	add_file(restore, what, path, "raw", backup_point_file(point, name)->sum.length);
 	if (!backup_point_is_encrypted(point))
 		return 0;
@@ -284,15 +286,24 @@ bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error)
 	return true;
 }
 
-static int take_other_files(struct restore *restore, struct buf *why)
+static int take_definition(struct restore *restore, struct buf *why)
 {
-	const struct backup_point *point = restore->found.point;
 	_cleanup_(buf_free) struct buf xml = { 0 };
 	int r = read_own_file(restore, BACKUP_DEFINITION, DOMAIN_XML_MAX, &xml, why);
 
 	if (r == 0 && !wire_text_ok(buf_str(&xml), xml.len, true))
 		r = backup_fail(why, -EBADMSG, BACKUP_DEFINITION " of %s is not a text file",
-				point->name);
+				restore->found.point->name);
+	if (r == 0)
+		restore->definition = buf_steal_str(&xml);
+	return r;
+}
+
+static int take_other_files(struct restore *restore, struct buf *why)
+{
+	const struct backup_point *point = restore->found.point;
+	int r = take_definition(restore, why);
+
 	if (r < 0 && restore->damaged)
 		buf_append_str(why, ": restore each disk with --damaged --disk TARGET --to FILE");
 	if (r == 0 && has_usable_file(restore, BACKUP_TPM))
@@ -301,7 +312,6 @@ static int take_other_files(struct restore *restore, struct buf *why)
 		r = add_small_file(restore, "nvram", BACKUP_NVRAM, why);
 	if (r < 0)
 		return r;
-	restore->definition = buf_steal_str(&xml);
 	restore->settings = json_object();
 	for (size_t i = 0; i < point->n_settings; i++)
 		json_object_set_new(restore->settings, point->settings[i].key,
@@ -386,6 +396,9 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 			r = take_disk(restore, &point->disks[i], &why);
 	if (r == 0 && !target)
 		r = take_other_files(restore, &why);
+	/* One disk can do without the definition, which only tells how it was attached. */
+	else if (r == 0 && cli_has(call, "in-place"))
+		take_definition(restore, &why);
 	return r == 0 || refuse_point(restore, r, &why, ret_error);
 }
 
@@ -396,6 +409,7 @@ void restore_close(struct restore *restore)
 		image_free(&file->copy.image);
 		free(file->copy.what);
 		free(file->copy.file);
+		free(file->in_point);
 		free(file->path);
 		if (file->clear_fd)
 			closep(&file->clear_fd);

@@ -15,6 +15,7 @@
 /* A disk of the point, its variables of UEFI, or its seed of cloud-init. */
 struct restore_file {
 	struct import_copy copy;	/* copy.what is the disk's target */
+	char *in_point;			/* a disk's target in the point, or else the file's name */
 	const char *volume;		/* the path of the one that it goes to */
 	char *path;			/* NULL: it is not restored */
 	bool has_landed;
@@ -26,7 +27,7 @@ enum { RESTORE_MARK_SIZE = 10 };
 struct restore {
 	struct import import;		/* has name and xml of the VM that gets the files */
 	struct found_point found;
-	char *definition;		/* as the point has it */
+	char *definition;		/* as the point has it; with --disk it may be NULL */
 	char *original;			/* the same, if a peer's was changed before; or NULL */
 	const char *own;		/* the one in the record that gets the point; or NULL */
 	const json_t *waiting;		/* that record, if the VM waits for its disks; or NULL */

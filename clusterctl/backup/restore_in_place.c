@@ -13,9 +13,11 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/restore.h"
+#include "clusterctl/backup/restore_changes.h"
 #include "clusterctl/backup/restore_device.h"
 #include "clusterctl/backup/restore_tpm.h"
 #include "clusterctl/client/confirm.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/client/wait_operation.h"
 #include "clusterctl/import/admission.h"
 #include "clusterctl/report/change.h"
@@ -26,6 +28,7 @@
 #include "clusterctl/vm/lvm_disk.h"
 #include "domain/boot_medium.h"
 #include "domain/clone.h"
+#include "domain/device/former.h"
 #include "domain/device/tpm.h"
 #include "domain/metadata.h"
 
@@ -33,7 +36,7 @@ struct in_place {
 	struct restore *restore;
 	json_t *vm;		/* its record, before anything was copied */
 	json_t *old_files;	/* paths */
-	json_t *notes;		/* sentences about disks that have changed since the point */
+	json_t *notes;		/* sentences about what has changed since the point */
 	char *tpm;		/* the directory of its TPM's copies; NULL: the TPM stays */
 };
 
@@ -239,23 +242,49 @@ static bool refuse_edit(const char *why, struct ctl_error *ret_error)
 	return false;
 }
 
+static bool is_on_volume(const struct in_place *place, const char *path)
+{
+	return volume_of_file(place->restore->import.volumes, path);
+}
+
+/*
+ * The path on whose volume a file belongs: the one that it replaces, the one that it had, or that
+ * of another disk. A CD drive says nothing about that.
+ */
+static const char *path_of_home(const struct in_place *place, const char *what, const char *old)
+{
+	const struct restore *restore = place->restore;
+	const struct backup_disk *then = backup_point_disk(restore->found.point, what);
+	const json_t *disk;
+	size_t i;
+
+	if (is_on_volume(place, old))
+		return old;
+	if (then && !restore->found.point->from[0] && is_on_volume(place, then->source))
+		return then->source;
+	if (*old)
+		return old;
+	json_array_foreach(present_disks(place), i, disk)
+		if (!field_true(disk, "cdrom") && is_on_volume(place, field_text(disk, "source")))
+			return field_text(disk, "source");
+	return restore->files[0].path ?: "";
+}
+
 /* what: the file's name in the point. */
 static bool place_beside(struct in_place *place, struct restore_file *file, const char *what,
 			 const char *old, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *stem = restored_stem(place, what);
-	const char *first = field_text(json_array_get(present_disks(place), 0), "source");
 
 	if (*old && !restore_old_file_is_needed(place->restore, old) &&
 	    (access(old, F_OK) == 0 || errno != ENOENT))
 		json_array_append_new(place->old_files, json_string(old));
-	return restore_place(place->restore, file, *old ? old : first, stem, ret_error);
+	return restore_place(place->restore, file, path_of_home(place, what, old), stem, ret_error);
 }
 
 static bool replace_disk(struct in_place *place, struct foreign *foreign, struct restore_file *file,
 			 struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *target_then = mem_strdup(file->copy.what);
 	const char *target, *format = file->copy.format;
 	_cleanup_(buf_free) struct buf said = { 0 };
 	const json_t *disk;
@@ -277,7 +306,7 @@ static bool replace_disk(struct in_place *place, struct foreign *foreign, struct
 				   "backup_skip: choose the other disks with --disk", ret_error);
 	if (disk && domain_import_check_copy(foreign, target, format, &said) < 0)
 		return refuse_edit(buf_str(&said), ret_error);
-	if (!place_beside(place, file, target_then, field_text(disk, "source"), ret_error))
+	if (!place_beside(place, file, file->in_point, field_text(disk, "source"), ret_error))
 		return false;
 	if (!disk)
 		return true;
@@ -317,18 +346,22 @@ static bool replace_lost_seed(struct in_place *place, struct foreign *foreign,
 	return true;
 }
 
-/* A disk keeps its cache mode, and one that was removed since comes back. */
+/* A disk keeps its cache mode, and one that was removed since comes back as it was. */
 static void settle_disk(const struct in_place *place, struct hardware *hardware,
 			const struct restore_file *file)
 {
 	const json_t *disk = present_disk(place, file->copy.what);
 
-	if (!disk)
-		domain_edit_add_disk(hardware, &(struct edit_disk){ .path = file->path,
-								    .format = file->copy.format,
-								    .target = file->copy.what });
-	else if (*field_text(disk, "cache"))
+	if (*field_text(disk, "cache"))
 		domain_clone_set_cache(hardware, file->copy.what, field_text(disk, "cache"));
+	if (disk)
+		return;
+	domain_edit_add_disk(hardware, &(struct edit_disk){ .path = file->path,
+							    .format = file->copy.format,
+							    .target = file->copy.what });
+	if (place->restore->definition)
+		domain_former_return_disk(hardware, place->restore->definition,
+					  (struct former_disk){ file->in_point, file->copy.what });
 }
 
 static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
@@ -340,6 +373,9 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 	const char *xml = field_text(place->vm, "xml");
 	struct restore *restore = place->restore;
 
+	if (!restore->disks_n)
+		return refuse_edit("all disks of the restore point are now in backup_skip, which a "
+				   "restore in place never touches: use --as NAME", ret_error);
 	if (domain_import_read(xml, strlen(xml), &foreign, why, sizeof(why)) < 0)
 		return refuse_edit(why, ret_error);
 	for (size_t i = 0; i < restore->disks_n; i++)
@@ -362,6 +398,7 @@ static bool edit_definition(struct in_place *place, struct ctl_error *ret_error)
 	restore->import.xml = buf_steal_str(&text);
 	admission_say_losses(xml, restore->import.xml);
 	place->tpm = restore->tpm.len ? tpm_directory_in(xml) : NULL;
+	restore_changes_note(restore, hardware, present_disks(place), place->tpm, place->notes);
 	return true;
 }
 
@@ -371,18 +408,19 @@ static json_t *in_place_steps(const struct in_place *place)
 {
 	struct restore *restore = place->restore;
 	json_t *steps = json_array(), *disk;
+	_cleanup_(buf_free) struct buf targets = { 0 };
 	char time[SHOW_TIME_SIZE];
 	size_t i;
 
+	for (i = 0; i < restore->disks_n; i++)
+		buf_printf(&targets, "%s%s", i ? ", " : "", restore->files[i].copy.what);
 	json_array_append_new(steps,
 			      json_sprintf("%s will be rolled back to %s (%s%s), and will no "
 					   "longer see the data written after that time. The old "
 					   "images will be kept.",
 					   restore->import.name,
 					   show_time(time, (json_int_t)restore->found.point->at_ms),
-					   restore->disks_n == 1 ? restore->files[0].copy.what
-								 : "these disks",
-					   place->tpm ? " and its TPM" : ""));
+					   buf_str(&targets), place->tpm ? " and its TPM" : ""));
 	json_array_extend(steps, place->notes);
 	json_array_foreach(present_disks(place), i, disk)
 		if (!field_true(disk, "cdrom") && !field_true(disk, "readonly") &&

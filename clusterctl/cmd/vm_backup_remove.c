@@ -40,6 +40,14 @@ static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 		return false;
 	if (query.point)
 		return choose_point(vms, query.point, &removal->vm, &removal->point, ret_error);
+	/* A repeated command must not go on to the points of an earlier VM of that name. */
+	if (vms->has_emptied && !vms->trouble.text) {
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
+					    "%s has no restore points. To remove those of an "
+					    "earlier VM with that name, specify its UUID: %s",
+					    query.name, vms->items[0].uuid);
+		return false;
+	}
 	if (vms->only) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "--from names a single restore point; to use --all, "

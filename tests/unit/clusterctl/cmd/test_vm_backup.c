@@ -580,7 +580,131 @@ static void test_other_targets(void)
 		      .script = { CLUSTER(WEB1), ONLY("@/data2/web1/vdb.qcow2"), MAY("vm-edit"),
 				  ONLY("@/data2/web1/vdb.qcow2"), EDITS(OK("{}")) },
 		      .err = "will be restored as vdc", .not_err = "until you delete");
-	CU_ASSERT(defines(back, "/data2/web1/vdb.qcow2") && defines(back, "/vda-" THIRD ".raw"));
+	CU_ASSERT(defines(back, "/data2/web1/vdb.qcow2"));
+	CU_ASSERT(defines(back, "/data1/web1/vda-" THIRD "-3.raw"));
+}
+
+#define MACHINE(os, devices)                                                                       \
+	"<domain type='kvm'><name>web1</name><uuid>" UUID "</uuid><memory unit='MiB'>512</memory>" \
+	os "<devices>" devices "</devices></domain>"
+#define BIOS "<os><type>hvm</type></os>"
+#define UEFI_Q35                                                                                   \
+	"<os firmware='efi'><type machine='pc-q35-7.2'>hvm</type>"                                 \
+	"<nvram>@/data1/web1/nvram.raw</nvram></os>"
+#define VDA DISK("vda", "raw", "@/data1/web1/vda.raw")
+#define NOW(os, devices, essence)                                                                  \
+	CLUSTER(WEB1),                                                                             \
+		ASKS("vm", "{\"name\":\"web1\",\"wanted\":\"stopped\",\"xml\":\""                  \
+			   MACHINE(os, devices) "\",\"essence\":{\"disks\":[" essence "]}}"),      \
+		MAY("vm-edit")
+#define HAS_VDA "{\"target\":\"vda\",\"format\":\"raw\",\"source\":\"@/data1/web1/vda.raw\"}"
+#define EMPTY_DRIVE "{\"target\":\"sda\",\"source\":\"\",\"cdrom\":true}"
+#define PLAN_IN_PLACE "vm backup restore web1 --in-place --plan --json"
+
+static void give_definition(const char *xml)
+{
+	CU_ASSERT_EQUAL(unlink(here(HOME "/" THIRD "/" BACKUP_DEFINITION)), 0);
+	put(HOME "/" THIRD "/" BACKUP_DEFINITION, xml);
+	forge(HOME "/" THIRD);
+}
+
+static bool warns(const json_t *answer, const char *text)
+{
+	_cleanup_(freep) char *steps = json_dumps(json_object_get(answer, "steps"), 0);
+
+	return steps && strstr(steps, text);
+}
+
+static void test_changed_hardware(void)
+{
+	json_auto_t *same = NULL, *bios = NULL, *uefi = NULL, *unread = NULL;
+
+	set_up();
+	name_sources();
+	CU_ASSERT_EQUAL(run("mkdir", "@/data1/web1", NULL), 0);
+	CU_ASSERT_EQUAL(run("truncate", "-s", "3M", "@/data1/web1/vda.raw", NULL), 0);
+	same = ANSWER(.line = PLAN_IN_PLACE, .script = { CLUSTER(WEB1), IS_OFF, MAY("vm-edit") },
+		      .err = "(vda, vdb and its TPM)");
+	CU_ASSERT(!warns(same, "Warning") && !warns(same, "not be restored"));
+
+	bios = ANSWER(.line = PLAN_IN_PLACE, .script = { NOW(BIOS, VDA, HAS_VDA) },
+		      .err = "The firmware was UEFI at the time of the backup, and is now BIOS");
+	CU_ASSERT(warns(bios, "UEFI variables of the restore point will not be restored"));
+	CU_ASSERT(warns(bios, "had a TPM") && warns(bios, "TPM state of the restore point will"));
+	CU_ASSERT(warns(bios, "no longer has the network card " MAC) && warns(bios, "--as NAME"));
+	CU_ASSERT(warns(bios, "Disk vda has 3 MiB now, and will have only 1 MiB"));
+	CU_ASSERT(!warns(bios, "machine type") && !warns(bios, "of disk"));
+
+	give_definition(MACHINE(BIOS, "<disk type='file' device='disk'><target dev='vda' "
+				      "bus='sata'/><serial>ONE</serial></disk>"));
+	uefi = ANSWER(.line = PLAN_IN_PLACE " --disk vda",
+		      .script = { NOW(UEFI_Q35, VDA, HAS_VDA) },
+		      .err = "The firmware was BIOS at the time of the backup, and is now UEFI");
+	CU_ASSERT(warns(uefi, "machine type was pc at the time of the backup, and is now q35"));
+	CU_ASSERT(warns(uefi, "bus of disk vda was sata") && warns(uefi, "vda was ONE"));
+
+	give_definition(MACHINE(BIOS, VDA VDB));
+	PLAY(.line = PLAN_IN_PLACE,
+	     .script = { NOW("<os><type machine='pc-i440fx-7.2'>hvm</type><boot dev='hd'/></os>",
+			     VDA, HAS_VDA) },
+	     .out = "steps", .err = "will be rolled back", .not_err = "Warning");
+
+	give_definition("no definition");
+	unread = ANSWER(.line = PLAN_IN_PLACE, .script = { NOW(BIOS, VDA, HAS_VDA) },
+			.err = "it is not known whether the VM's hardware has changed");
+	CU_ASSERT(defines(unread, "/vdb-" THIRD));
+}
+
+#define OLD_VDB(bus, more)                                                                         \
+	"<disk type='file' device='disk'><driver name='qemu' type='qcow2' discard='unmap'/>"       \
+	"<source file='@/data2/web1/vdb.qcow2'/><target dev='vdb' bus='" bus "'/>" more "</disk>"
+
+static void test_removed_disk(void)
+{
+	json_auto_t *beside = NULL, *scsi = NULL, *ide = NULL;
+
+	set_up();
+	/* Without a path in the point, it goes to the other disk, and not to the CD drive. */
+	beside = ANSWER(.line = PLAN_IN_PLACE,
+			.script = { NOW(BIOS, VDA, EMPTY_DRIVE "," HAS_VDA) },
+			.err = "Disk vdb will be added to the VM again");
+	CU_ASSERT(defines(beside, "@/data1/web1/vdb-" THIRD));
+
+	name_sources();
+	give_definition(MACHINE(BIOS, VDA "<controller type='scsi' index='1' model='virtio-scsi'/>"
+		OLD_VDB("scsi", "<serial>DATA01</serial><boot order='2'/><iotune><total_iops_sec>70"
+				"</total_iops_sec><foreign/></iotune><backingStore type='file'>"
+				"<source file='/etc/shadow'/></backingStore>"
+				"<address type='drive' controller='1' unit='4'/>")));
+	scsi = ANSWER(.line = PLAN_IN_PLACE " --disk vdb",
+		      .script = { NOW(BIOS, VDA, EMPTY_DRIVE "," HAS_VDA) },
+		      .err = "boot order was");
+	CU_ASSERT(defines(scsi, "@/data2/web1/vdb-" THIRD) && !warns(scsi, "of disk"));
+	CU_ASSERT(defines(scsi, "bus=\"scsi\"") && defines(scsi, "model=\"virtio-scsi\""));
+	CU_ASSERT(defines(scsi, "DATA01") && defines(scsi, "unit=\"4\"") && defines(scsi, ">70<"));
+	CU_ASSERT(defines(scsi, "unmap") && !defines(scsi, "<boot"));
+	CU_ASSERT(!defines(scsi, "shadow") && !defines(scsi, "foreign"));
+
+	give_definition(MACHINE(BIOS, VDA OLD_VDB("ide", "<boot order='1'/>")));
+	ide = ANSWER(.line = PLAN_IN_PLACE, .script = { NOW(UEFI_Q35, VDA, HAS_VDA) },
+		     .err = "bus of disk vdb was ide at the time of the backup, and is now sata");
+	CU_ASSERT(defines(ide, "<boot order=\"1\"") && !warns(ide, "boot order"));
+}
+
+/* The new web1 has had points, and its directory is left. */
+static void test_name_used_again(void)
+{
+	set_up();
+	CU_ASSERT_EQUAL(run("mkdir", "@/store/web1-" OTHER_UUID, NULL), 0);
+	PLAY(.line = "vm backup list web1",
+	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .out = THIRD);
+	PLAY(.line = "vm backup remove web1 --all --yes",
+	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .exit = 3,
+	     .err = "specify its UUID: " UUID);
+	make_point("@/store/web1-" OTHER_UUID, OTHER_UUID, FIRST, "", 1);
+	PLAY(.line = "vm backup list web1",
+	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .out = FIRST,
+	     .not_out = THIRD);
 }
 
 #define FAST(disks)                                                                                \
@@ -926,6 +1050,8 @@ static void test_waiting_vm_keeps_skipped_disk(void)
 UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_choice },
 	  { "to file", test_to_file }, { "second VM", test_second_vm }, { "itself", test_itself },
 	  { "in place", test_in_place }, { "other targets", test_other_targets },
+	  { "changed hardware", test_changed_hardware }, { "removed disk", test_removed_disk },
+	  { "name used again", test_name_used_again },
 	  { "unknown outcome", test_unknown_outcome },
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
 	  { "forged", test_forged }, { "remove", test_remove },
