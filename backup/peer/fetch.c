@@ -46,11 +46,12 @@ int peer_fetch_list(const struct peer_identity *identity, const struct peer_plac
 }
 
 static int ask_for_record(struct peer_line *line, const char *uuid, const char *name,
-			  struct backup_point **ret, struct buf *why)
+			  bool is_outline, struct backup_point **ret, struct buf *why)
 {
 	_cleanup_(json_decrefp) json_t *answer = NULL;
 	int r = peer_line_ask(line,
-			      json_pack("{ss ss ss}", "ask", "fetch", "uuid", uuid, "name", name),
+			      json_pack("{ss ss ss so*}", "ask", "fetch", "uuid", uuid, "name",
+					name, "outline", is_outline ? json_true() : NULL),
 			      &answer, why);
 	json_t *record = json_object_get(answer, "record"), *disk;
 	size_t i;
@@ -69,9 +70,8 @@ static int ask_for_record(struct peer_line *line, const char *uuid, const char *
 	return 0;
 }
 
-static int get_rest(struct peer_arrival *arrival, struct buf *why)
+static int get_lacking(struct peer_arrival *arrival, struct buf *why)
 {
-	_cleanup_(freep) char *path = mem_printf("%s/%s", arrival->vm_path, arrival->point->name);
 	_cleanup_(json_decrefp) json_t *files = peer_arrival_lacks(arrival, NULL);
 	_cleanup_(json_decrefp) json_t *wanted =
 		json_pack("{sO sI sI}", "files", files, "disk", (json_int_t)arrival->disk, "offset",
@@ -79,8 +79,34 @@ static int get_rest(struct peer_arrival *arrival, struct buf *why)
 	_cleanup_(json_decrefp) json_t *thanks = json_pack("{sb}", "ok", true);
 	int r = peer_line_say(arrival->line, wanted, why) ?: peer_arrival_fill(arrival, files, why);
 
-	r = r ?: peer_line_say(arrival->line, thanks, why);
-	r = r ?: peer_arrival_seal(arrival, why);
+	return r ?: peer_line_say(arrival->line, thanks, why);
+}
+
+/* It asks as a transfer does that has all disks already, so a vault of any version answers. */
+int peer_fetch_outline(const struct peer_identity *identity, const struct peer_place *place,
+		       const char *uuid, const char *name, const char *directory,
+		       struct backup_point **ret, struct buf *why)
+{
+	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
+	_cleanup_(peer_line_freep) struct peer_line *line = NULL;
+	int r = peer_connect(identity, place, NULL, &line, why)
+			?: ask_for_record(line, uuid, name, true, &point, why);
+
+	if (r != 0)
+		return r;
+	point->path = mem_strdup(directory);
+	r = get_lacking(&(struct peer_arrival){ .point = point, .line = line,
+						.disk = point->n_disks }, why);
+	if (r == 0)
+		*ret = steal_ptr(point);
+	return r;
+}
+
+static int get_rest(struct peer_arrival *arrival, struct buf *why)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/%s", arrival->vm_path, arrival->point->name);
+	int r = get_lacking(arrival, why) ?: peer_arrival_seal(arrival, why);
+
 	if (r == 0 && (r = file_rename(arrival->point->path, path)) < 0)
 		backup_fail_at(why, r, path);
 	return r;
@@ -101,7 +127,7 @@ int peer_fetch_point(const struct peer_identity *identity, const struct peer_pla
 	if (mkdir(incoming, 0700) < 0 && errno != EEXIST)
 		return backup_fail_at(why, -errno, incoming);
 	r = peer_connect(identity, place, NULL, &line, why)
-		    ?: ask_for_record(line, uuid, name, &point, why);
+		    ?: ask_for_record(line, uuid, name, false, &point, why);
 	if (r < 0)
 		return r;
 	arrival = (struct peer_arrival){ vm_path, point, what, line, progress };

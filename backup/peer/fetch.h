@@ -4,6 +4,7 @@
 #define BACKUP_PEER_FETCH_H
 
 #include "backup/peer/connect.h"
+#include "backup/point.h"
 
 /*
  * Lists the points of the VMs that have had that name or uuid; NULL: of all. Each VM's are in the
@@ -11,6 +12,14 @@
  */
 int peer_fetch_list(const struct peer_identity *identity, const struct peer_place *place,
 		    const char *vm, json_t **ret, struct buf *why);
+
+/*
+ * Gets the outline of a point: its record, and all its files but the images, which go to that
+ * empty directory. The directory becomes the path of *ret.
+ */
+int peer_fetch_outline(const struct peer_identity *identity, const struct peer_place *place,
+		       const char *uuid, const char *name, const char *directory,
+		       struct backup_point **ret, struct buf *why);
 
 /*
  * Makes it a point without a parent in that directory of a VM, which nobody else uses meanwhile. An

@@ -116,7 +116,8 @@ static int give_disk(struct peer_visit *visit, const struct backup_point *point,
 	return r ?: peer_stream_end(&stream, why);
 }
 
-static int give_wanted(struct peer_visit *visit, const struct backup_point *point, struct buf *why)
+static int give_wanted(struct peer_visit *visit, const struct backup_point *point, bool is_outline,
+		       struct buf *why)
 {
 	_cleanup_(json_decrefp) json_t *wanted = NULL;
 	int r = peer_line_hear(visit->line, &wanted, why);
@@ -126,7 +127,8 @@ static int give_wanted(struct peer_visit *visit, const struct backup_point *poin
 	if (r < 0)
 		return r;
 	if (json_unpack(wanted, "{so sI sI}", "files", &files, "disk", &disk, "offset", &offset) ||
-	    disk < 0 || offset < 0 || offset % 512 || json_array_size(files) > point->n_files)
+	    disk < 0 || offset < 0 || offset % 512 || json_array_size(files) > point->n_files ||
+	    (is_outline && (size_t)disk < point->n_disks))
 		return backup_fail(why, -EPROTO, "the restore point has no such part");
 	for (size_t i = 0; r == 0 && i < json_array_size(files); i++)
 		r = give_file(visit, point, json_string_value(json_array_get(files, i)) ?: "", why);
@@ -141,6 +143,7 @@ int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 	_cleanup_(backup_vms_free) struct backup_vms vms = { 0 };
 	_cleanup_(freep) char *path = NULL;
 	_cleanup_(closep) int lock = -1;
+	bool is_outline = json_is_true(json_object_get(question, "outline"));
 	int r = list_if_allowed(visit, &vms, why);
 	const char *uuid, *name;
 
@@ -161,12 +164,14 @@ int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 		return r;
 	peer_mend_headers(visit, backup_vms_find(&vms, uuid)->path,
 			  BACKUP_MEND_REPAIR | BACKUP_MEND_BYPASS);
-	r = backup_sums_check(point, &visit->working, why);
+	/* An outline has no images, and reading them all can take hours. */
+	if (!is_outline || !backup_point_seems_good(point))
+		r = backup_sums_check(point, &visit->working, why);
 	if (r < 0)
 		return r;
-	peer_visit_log(visit, "fetches", path);
+	peer_visit_log(visit, is_outline ? "reads the definition in" : "fetches", path);
 	r = say(visit, json_pack("{sb so}", "ok", true, "record", backup_point_json(point)), why);
-	r = r ?: give_wanted(visit, point, why);
+	r = r ?: give_wanted(visit, point, is_outline, why);
 	/* A close before the cluster has read all would reset the line. */
 	return r ?: peer_line_hear_ok(visit->line, NULL, why);
 }

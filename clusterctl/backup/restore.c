@@ -10,12 +10,14 @@
 
 #include "api/json_field.h"
 #include "backup/chain.h"
+#include "backup/remove.h"
 #include "backup/sums.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/unlock.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/vm/identity.h"
 #include "domain/clone.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
@@ -68,7 +70,7 @@ static int check_one_disk(const struct backup_point *point, const char *target,
 	return r;
 }
 
-bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
+static bool check_sums(struct restore *restore, struct ctl_error *ret_error)
 {
 	const struct backup_point *point = restore->found.point;
 	const char *target = cli_value(restore->import.call, "disk");
@@ -129,8 +131,8 @@ bool restore_point_is_still_there(const struct restore *restore, struct ctl_erro
 static bool refuse_point(struct restore *restore, int error, const struct buf *why,
 			 struct ctl_error *ret_error)
 {
-	if (cli_has(restore->import.call, "plan") || restore->damaged ||
-	    restore_check_sums(restore, ret_error))
+	if (cli_has(restore->import.call, "plan") || restore->damaged || restore->is_outline ||
+	    check_sums(restore, ret_error))
 		*ret_error = store_error(error, why);
 	restore->is_damaged |= error == -EBADMSG;
 	return false;
@@ -138,52 +140,80 @@ static bool refuse_point(struct restore *restore, int error, const struct buf *w
 
 /* ---- its files ---- */
 
-static struct import_copy *add_file(struct restore *restore, const char *what, const char *path,
-				    const char *format, uint64_t size)
+static void aim_image(struct image *image, const char *path)
 {
-	struct import_copy *copy = &restore->files[restore->files_n++].copy;
-
-	copy->what = mem_strdup(what);
-	copy->image = (struct image){ .path = mem_strdup(path),
-				      .directory = file_path_above(path),
-				      .format = mem_strdup(format),
-				      .size = size,
-				      .is_unlocked = true };
-	copy->format = "raw";
-	return copy;
+	free(image->path);
+	free(image->directory);
+	image->path = mem_strdup(path);
+	image->directory = file_path_above(path);
+	image->is_to_come = false;
 }
 
-static int take_disk(struct restore *restore, const struct backup_disk *disk, struct buf *why)
+/* name: as in_point. */
+static struct restore_file *add_file(struct restore *restore, const char *what, const char *name,
+				     const char *format, uint64_t size)
+{
+	struct restore_file *file = &restore->files[restore->files_n++];
+
+	file->in_point = mem_strdup(name);
+	file->copy.what = mem_strdup(what);
+	file->copy.image = (struct image){ .format = mem_strdup(format),
+					   .size = size,
+					   .is_unlocked = true,
+					   .is_to_come = true,
+					   .least_data = size };
+	file->copy.format = "raw";
+	return file;
+}
+
+static int open_disk(const struct restore *restore, struct restore_file *file, struct buf *why)
 {
 	_cleanup_(backup_chain_free) struct backup_chain chain = { 0 };
 	_cleanup_(backup_source_free) struct backup_source source = { 0 };
 	const struct backup_point *point = restore->found.point;
-	struct import_copy *copy;
 	int r = 0;
 
-	if (restore->disks_n == IMPORT_DISKS_MAX)
-		return backup_fail(why, -E2BIG,
-				   "at most %d disks can be restored at a time: use --disk",
-				   IMPORT_DISKS_MAX);
 	if (restore->damaged)
-		backup_chain_read_rest(point, disk->target, &chain);
+		backup_chain_read_rest(point, file->in_point, &chain);
 	if (!chain.n) {
 		backup_chain_free(&chain);
-		r = backup_chain_read(point, disk->target, &chain, why);
+		r = backup_chain_read(point, file->in_point, &chain, why);
 	}
 	if (r == 0 && (restore->damaged || backup_chain_needs_source(&chain)))
 		r = backup_chain_source(&chain, &source, why);
 	if (r < 0)
 		return r;
-	restore->files[restore->files_n].in_point = mem_strdup(disk->target);
-	copy = add_file(restore, disk->target, chain.images[0], "qcow2", disk->size);
-	copy->image.spelled = steal_ptr(source.name);
-	copy->image.object = steal_ptr(source.object);
-	copy->image.is_salvaged = restore->damaged;
-	if (strcmp(disk->format, "qcow2") == 0)
-		copy->format = "qcow2";
-	restore->disks_n++;
+	aim_image(&file->copy.image, chain.images[0]);
+	file->copy.image.spelled = steal_ptr(source.name);
+	file->copy.image.object = steal_ptr(source.object);
+	file->copy.image.is_salvaged = restore->damaged;
 	return 0;
+}
+
+static void open_small_file(const struct restore *restore, struct restore_file *file)
+{
+	_cleanup_(freep) char *path =
+		mem_printf("%s/%s", restore->found.point->path, file->in_point);
+
+	aim_image(&file->copy.image, path);
+}
+
+static int take_disk(struct restore *restore, const struct backup_disk *disk, struct buf *why)
+{
+	const struct backup_file *own = backup_point_image(restore->found.point, disk->target);
+	struct restore_file *file;
+
+	if (restore->disks_n == IMPORT_DISKS_MAX)
+		return backup_fail(why, -E2BIG,
+				   "at most %d disks can be restored at a time: use --disk",
+				   IMPORT_DISKS_MAX);
+	file = add_file(restore, disk->target, disk->target, "qcow2", disk->size);
+	if (own->sum.length < disk->size)
+		file->copy.image.least_data = own->sum.length;
+	if (strcmp(disk->format, "qcow2") == 0)
+		file->copy.format = "qcow2";
+	restore->disks_n++;
+	return restore->is_outline ? 0 : open_disk(restore, file, why);
 }
 
 /* Its sum is checked at once, so that damage is not taken for a bad definition. */
@@ -218,12 +248,13 @@ static int add_small_file(struct restore *restore, const char *what, const char 
 {
 	const struct backup_point *point = restore->found.point;
 	_cleanup_(freep) char *path = mem_printf("%s/%s", point->path, name);
-	struct restore_file *file = &restore->files[restore->files_n];
+	struct restore_file *file =
+		add_file(restore, what, name, "raw", backup_point_file(point, name)->sum.length);
 	_cleanup_(seal_wipe_buf) struct buf clear = { 0 };
 	int r;
 
-	file->in_point = mem_strdup(name);
-	add_file(restore, what, path, "raw", backup_point_file(point, name)->sum.length);
+	if (!restore->is_outline)
+		open_small_file(restore, file);
 	if (!backup_point_is_encrypted(point))
 		return 0;
 	r = backup_point_get(point, name, SMALL_FILE_MAX, &clear, why);
@@ -357,6 +388,83 @@ static bool is_skipped_today(const struct restore *restore, const struct backup_
 	return false;
 }
 
+/* ---- a point that is fetched ---- */
+
+static void take_outline(struct restore *restore)
+{
+	struct backup_point *point = steal_ptr(restore->remote->outline);
+
+	restore->is_outline = true;
+	restore->found.point = point;
+	restore->found.name =
+		mem_strdup(identity_of_uuid(restore->import.vms, point->uuid) ?: point->vm);
+}
+
+/* Its files have been read, and nothing of them is left if the user ends at the question. */
+static void leave_outline(struct restore *restore)
+{
+	struct backup_point *point = restore->found.point;
+
+	backup_discard(point->path, NULL);
+	free(point->path);
+	point->path = mem_strdup(cli_value(restore->import.call, "from"));
+}
+
+/* The checks were made with the outline, so they hold only for a point with the same files. */
+static bool has_files_of(const struct backup_point *point, const struct backup_point *outline)
+{
+	for (size_t i = 0; i < outline->n_files; i++) {
+		const struct backup_file *then = &outline->files[i];
+		const struct backup_file *file = backup_point_file(point, then->name);
+		const struct backup_disk *disk = backup_point_disk_of(outline, then);
+		const struct backup_disk *same =
+			disk ? backup_point_disk(point, disk->target) : NULL;
+
+		if (disk ? !same || same->size != disk->size
+			 : !file || !backup_sum_equal(&file->sum, &then->sum))
+			return false;
+	}
+	return true;
+}
+
+static bool fetch_images(struct restore *restore, struct ctl_error *ret_error)
+{
+	_cleanup_(found_point_free) struct found_point other = { 0 };
+	struct find_query query = find_query_of(restore->import.call);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct ctl *ctl = restore->import.ctl;
+	struct found_point fetched;
+	int r = 0;
+
+	job_begin(ctl, restore->import.name ?: restore->found.name);
+	if (!restore->remote->fetch(restore->remote, ctl, ret_error) ||
+	    !find_point(ctl, &query, &other, ret_error))
+		return false;
+	if (!has_files_of(other.point, restore->found.point))
+		return CTL_REFUSE(ret_error, "stale", "%s has changed while it was fetched: repeat "
+				  "the command", other.point->name);
+	/* The name stays, because import.name may point to it. */
+	fetched = other;
+	other = (struct found_point){ .point = restore->found.point, .name = fetched.name };
+	fetched.name = restore->found.name;
+	restore->found = fetched;
+	restore->is_outline = false;
+	for (size_t i = 0; r == 0 && i < restore->files_n; i++)
+		if (i < restore->disks_n)
+			r = open_disk(restore, &restore->files[i], &why);
+		else if (restore->files[i].in_point)
+			open_small_file(restore, &restore->files[i]);
+	return r == 0 || refuse_point(restore, r, &why, ret_error);
+}
+
+bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error)
+{
+	return (!restore->is_outline || fetch_images(restore, ret_error)) &&
+	       check_sums(restore, ret_error);
+}
+
+/* ---- the whole ---- */
+
 bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_call *call,
 		  struct ctl_error *ret_error)
 {
@@ -374,7 +482,10 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 		return false;
 	query.vms = import->vms;
 	query.volumes = import->volumes;
-	if (!find_point(ctl, &query, READER_OUTRANKS, &restore->found, ret_error) ||
+	if (restore->remote && restore->remote->outline)
+		take_outline(restore);
+	if ((!restore->is_outline &&
+	     !find_point(ctl, &query, READER_OUTRANKS, &restore->found, ret_error)) ||
 	    !has_disk(restore->found.point, target, ret_error) ||
 	    !unlock_point(ctl, restore->found.point, ret_error))
 		return false;
@@ -399,6 +510,8 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 	/* One disk can do without the definition, which only tells how it was attached. */
 	else if (r == 0 && cli_has(call, "in-place"))
 		take_definition(restore, &why);
+	if (restore->is_outline)
+		leave_outline(restore);
 	return r == 0 || refuse_point(restore, r, &why, ret_error);
 }
 

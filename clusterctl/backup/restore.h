@@ -24,9 +24,22 @@ struct restore_file {
 
 enum { RESTORE_MARK_SIZE = 10 };
 
+/*
+ * A point that is not on this machine yet. The restore makes all its checks with the outline of
+ * the point (backup/peer/fetch.h), asks its question, and only then has the images fetched.
+ */
+struct restore_remote {
+	struct backup_point *outline;	/* restore_open() takes it over; NULL: the point is here */
+	json_t *facts;			/* more keys for the answer of --plan */
+	/* Makes the point that --from names. */
+	bool (*fetch)(struct restore_remote *remote, struct ctl *ctl, struct ctl_error *ret_error);
+};
+
 struct restore {
 	struct import import;		/* has name and xml of the VM that gets the files */
 	struct found_point found;
+	struct restore_remote *remote;	/* set before restore_open(); may be NULL */
+	bool is_outline;		/* the images of the point are still to be fetched */
 	char *definition;		/* as the point has it; with --disk it may be NULL */
 	char *original;			/* the same, if a peer's was changed before; or NULL */
 	const char *own;		/* the one in the record that gets the point; or NULL */
@@ -54,7 +67,7 @@ void restore_close(struct restore *restore);
 struct restore_file *restore_disk(struct restore *restore, const char *target);
 struct restore_file *restore_variables(struct restore *restore);
 
-/* Reads all that the files are made of, and compares it with the sums. */
+/* Reads all that the files are made of, and compares it with the sums. An outline is fetched. */
 bool restore_check_sums(struct restore *restore, struct ctl_error *ret_error);
 /* restore_salvage.c: the same for --damaged, which names the damage instead of refusing it. */
 int restore_find_damage(struct restore *restore, const struct backup_progress *progress,
@@ -72,7 +85,7 @@ bool restore_place(struct restore *restore, struct restore_file *file, const cha
 char *restore_place_new_variables(struct restore *restore, struct ctl_error *ret_error);
 /* With --cloud-init: places a new seed, and adds it to import.xml. It must be the last file. */
 bool restore_add_new_seed(struct restore *restore, struct ctl_error *ret_error);
-/* For --plan: whether each volume has the space for its files. */
+/* Whether each volume has the space for its files, if no copy follows at once that checks it. */
 bool restore_check_space(struct restore *restore, struct ctl_error *ret_error);
 /* Checks the sums, makes all files that have a path or none, and lets go of the store. */
 bool restore_make_files(struct restore *restore, struct ctl_error *ret_error);

@@ -199,8 +199,11 @@ static void lend_copies(struct restore *restore, const char *volume)
 
 bool restore_check_space(struct restore *restore, struct ctl_error *ret_error)
 {
-	bool ok = true;
+	bool ok;
 
+	if (!cli_has(restore->import.call, "plan") && !restore->is_outline)
+		return true;
+	ok = new_disks_plan_devices(&restore->devices, restore->import.ctl, ret_error);
 	for (size_t i = 0; ok && i < restore->files_n; i++) {
 		const struct restore_file *file = &restore->files[i];
 		size_t first = 0;
@@ -357,7 +360,7 @@ char *restore_tpm_directory(const struct restore *restore)
 
 json_t *restore_answer(const struct restore *restore)
 {
-	json_t *files = json_array();
+	json_t *files = json_array(), *answer;
 
 	for (size_t i = 0; i < restore->files_n; i++)
 		if (restore->files[i].path)
@@ -366,8 +369,11 @@ json_t *restore_answer(const struct restore *restore)
 							restore->files[i].copy.what, "path",
 							restore->files[i].path, "format",
 							restore->files[i].copy.format));
-	return json_pack("{s:s,s:s,s:I,s:o,s:s*,s:O*}", "vm", restore->import.name, "point",
-			 restore->found.point->name, "at_ms",
-			 (json_int_t)restore->found.point->at_ms, "files", files, "xml",
-			 restore->import.xml, "damaged", restore->damaged);
+	answer = json_pack("{s:s,s:s,s:I,s:o,s:s*,s:O*}", "vm", restore->import.name, "point",
+			   restore->found.point->name, "at_ms",
+			   (json_int_t)restore->found.point->at_ms, "files", files, "xml",
+			   restore->import.xml, "damaged", restore->damaged);
+	if (restore->remote && cli_has(restore->import.call, "plan"))
+		json_object_update(answer, restore->remote->facts);
+	return answer;
 }

@@ -561,8 +561,7 @@ int restore_in_place(struct restore *restore)
 	struct ctl_error error = { 0 };
 
 	if (!find_vm(&place, &error) || !edit_definition(&place, &error) ||
-	    !send_edit(&place, true, &verdict, &error) ||
-	    (cli_has(call, "plan") && !restore_check_space(restore, &error)))
+	    !send_edit(&place, true, &verdict, &error) || !restore_check_space(restore, &error))
 		return ctl_fail(restore->import.ctl, &error);
 	steps = in_place_steps(&place);
 	snapshot_steps_say(steps);

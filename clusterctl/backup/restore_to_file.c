@@ -103,6 +103,8 @@ int restore_to_file(struct restore *restore)
 	if (!choose_file(file, cli_value(import->call, "to"), &directory, &error))
 		return ctl_fail(import->ctl, &error);
 	import->volume = directory;
+	if (!is_plan && restore->is_outline && !has_room(restore, &error))
+		return ctl_fail(import->ctl, &error);
 	if ((!is_plan && !restore_check_sums(restore, &error)) || !has_room(restore, &error))
 		return ctl_fail(import->ctl, &error);
 	if (!is_plan) {

@@ -414,7 +414,7 @@ static int add_restored(struct restore *restore, const char *trial, json_t *more
 	json_t *document = NULL;
 	int exit;
 
-	if (is_plan && !restore_check_space(restore, &error))
+	if (!restore_check_space(restore, &error))
 		return ctl_fail(import->ctl, &error);
 	if (!is_plan &&
 	    (!restore_make_files(restore, &error) || !restore_put_tpm(restore, &tpm, &error))) {

@@ -291,8 +291,7 @@ int restore_waiting_vm(struct restore *restore)
 	if (is_copied)
 		ctl_say("The disks of %s were already copied by an interrupted restore",
 			import->name);
-	else if (!prepare_point(restore, vm, &error) ||
-		 (cli_has(import->call, "plan") && !restore_check_space(restore, &error)))
+	else if (!prepare_point(restore, vm, &error) || !restore_check_space(restore, &error))
 		return ctl_fail(import->ctl, &error);
 	if (!cli_has(import->call, "plan"))
 		exit = is_copied ? manage_again(restore) : give_point(restore, vm);

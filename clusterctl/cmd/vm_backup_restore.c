@@ -80,9 +80,9 @@ static bool check_not_of_peer(const struct restore *restore, struct ctl *ctl,
 				    field_text(peer, "name"), restore->found.name);
 }
 
-static int restore_one(struct ctl *ctl, const struct cli_call *call)
+static int restore_one(struct ctl *ctl, const struct cli_call *call, struct restore_remote *remote)
 {
-	_cleanup_(restore_close) struct restore restore = { 0 };
+	_cleanup_(restore_close) struct restore restore = { .remote = remote };
 	struct ctl_error error = { 0 };
 
 	if (!restore_open(&restore, ctl, call, &error))
@@ -107,5 +107,5 @@ int cmd_vm_backup_restore(struct ctl *ctl, const struct cli_call *call)
 	}
 	if (cli_has(call, "vault"))
 		return from_vault_restore(ctl, call, restore_one);
-	return cli_has(call, "all") ? restore_all(ctl, call) : restore_one(ctl, call);
+	return cli_has(call, "all") ? restore_all(ctl, call) : restore_one(ctl, call, NULL);
 }

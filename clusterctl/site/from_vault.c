@@ -24,12 +24,14 @@
 #include "file/file.h"
 
 struct fetching {
+	struct restore_remote remote; /* first, so that fetch() finds the rest */
 	struct peer_identity identity;
 	const char *addresses[PEER_ADDRESSES_MAX];
 	struct peer_place place;
 	json_t *peers, *rows;
-	const json_t *row; /* of the chosen point */
+	json_t *row; /* of the chosen point */
 	char *directory, *path;
+	char *outline; /* the temporary directory of its small files */
 	int lock;
 };
 
@@ -38,6 +40,11 @@ static void fetching_free(struct fetching *fetching)
 	peer_identity_wipe(&fetching->identity);
 	json_decref(fetching->peers);
 	json_decref(fetching->rows);
+	if (fetching->remote.outline)
+		backup_point_free(fetching->remote.outline);
+	if (fetching->outline && backup_is_directory(fetching->outline))
+		backup_discard(fetching->outline, NULL);
+	free(fetching->outline);
 	free(fetching->directory);
 	free(fetching->path);
 	closep(&fetching->lock);
@@ -109,7 +116,7 @@ static bool choose_row(const struct cli_call *call, struct fetching *fetching,
 {
 	const char *typed = cli_word(call, 1) ?: "";
 	bool is_whole = site_find(fetching->rows, "point", typed), is_unclear = false;
-	const json_t *row;
+	json_t *row;
 	size_t i;
 
 	json_array_foreach(fetching->rows, i, row) {
@@ -174,8 +181,27 @@ static bool choose_directory(struct ctl *ctl, struct fetching *fetching,
 			   text_format_bytes(size, bytes));
 }
 
-static bool fetch(struct ctl *ctl, struct fetching *fetching, struct ctl_error *ret_error)
+static bool fetch_outline(struct fetching *fetching, struct ctl_error *ret_error)
 {
+	_cleanup_(freep) char *path =
+		mem_printf("%s/clusterctl-vault-XXXXXX", getenv("TMPDIR") ?: "/tmp");
+	_cleanup_(buf_free) struct buf why = { 0 };
+	const json_t *row = fetching->row;
+
+	if (!mkdtemp(path))
+		return site_refuse(ret_error, "failed", "%s cannot be created: %s", path,
+				   strerror(errno));
+	fetching->outline = steal_ptr(path);
+	return peer_fetch_outline(&fetching->identity, &fetching->place, field_text(row, "uuid"),
+				  field_text(row, "point"), fetching->outline,
+				  &fetching->remote.outline, &why) == 0 ||
+	       site_refuse(ret_error, "not-ready", "%s cannot be fetched: %s",
+			   field_text(row, "point"), buf_str(&why));
+}
+
+static bool fetch(struct restore_remote *remote, struct ctl *ctl, struct ctl_error *ret_error)
+{
+	struct fetching *fetching = (struct fetching *)remote;
 	_cleanup_(freep) char *incoming = mem_printf("%s/.fetching", fetching->directory);
 	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) = NULL;
 	_cleanup_(buf_free) struct buf why = { 0 };
@@ -195,9 +221,11 @@ static bool fetch(struct ctl *ctl, struct fetching *fetching, struct ctl_error *
 }
 
 int from_vault_restore(struct ctl *ctl, const struct cli_call *call,
-		       int (*restore)(struct ctl *ctl, const struct cli_call *call))
+		       int (*restore)(struct ctl *ctl, const struct cli_call *call,
+				      struct restore_remote *remote))
 {
-	_cleanup_(fetching_free) struct fetching fetching = { .lock = -1 };
+	_cleanup_(fetching_free) struct fetching fetching = { .remote.fetch = fetch, .lock = -1 };
+	bool is_plan = cli_has(call, "plan"), is_here;
 	struct ctl_error error = { 0 };
 	struct cli_call local = *call;
 	char time[SHOW_TIME_SIZE];
@@ -206,21 +234,26 @@ int from_vault_restore(struct ctl *ctl, const struct cli_call *call,
 	if (!ask_vault(ctl, call, &fetching, &error) || !choose_row(call, &fetching, &error) ||
 	    !choose_directory(ctl, &fetching, &error))
 		return ctl_fail(ctl, &error);
+	is_here = backup_is_directory(fetching.path);
 	ctl_say("%s reached the vault at %s, and %s fetched to %s",
 		field_text(fetching.row, "point"),
 		show_time(time, field_number(fetching.row, "arrived_ms")),
-		cli_has(call, "plan") ? "would be" : "is being", fetching.directory);
-	if (cli_has(call, "plan"))
-		return ctl->json ? ctl_print_json(json_deep_copy(fetching.row)) : EXIT_OK;
-	job_begin(ctl, field_text(fetching.row, "vm"));
+		is_here ? "was already" : is_plan ? "would be" : "is to be", fetching.directory);
+	/* fetch() only locks a copy that an earlier attempt has left. */
+	if (is_here ? !is_plan && !fetch(&fetching.remote, ctl, &error)
+		    : !fetch_outline(&fetching, &error))
+		return ctl_fail(ctl, &error);
+	fetching.remote.facts = fetching.row;
 	/* The VM may have had another name at the time of that point. */
 	local.words[0] = field_text(fetching.row, "uuid");
 	cli_give(&local, "from", fetching.path);
-	exit = fetch(ctl, &fetching, &error) ? restore(ctl, &local) : ctl_fail(ctl, &error);
+	exit = restore(ctl, &local, &fetching.remote);
+	if (fetching.lock < 0)
+		return exit;
 	if (exit == EXIT_OK) {
 		closep(&fetching.lock);
 		backup_discard(fetching.directory, NULL);
-	} else if (fetching.lock >= 0) {
+	} else {
 		ctl_say("%s is kept for the next attempt: delete it if you give up.",
 			fetching.directory);
 	}

@@ -521,6 +521,11 @@ int image_measure(const struct image *image, uint64_t *ret_data, uint64_t *ret_f
 	json_t *told;
 	int r;
 
+	if (image->is_to_come) {
+		*ret_data = image->least_data;
+		*ret_full = image->size;
+		return 0;
+	}
 	/* For a raw file it would only report the size; this counts what is in use. */
 	argv_add_all(&tool.words, "qemu-img", "measure", "--output=json", "-O", "qcow2", NULL);
 	image_add_words(image, &tool.words);

@@ -32,6 +32,8 @@ struct image {
 	bool is_in_archive;  /* path is that archive */
 	bool is_unlocked;    /* it is read without QEMU's locks */
 	bool is_salvaged;    /* parts that cannot be read become zeros */
+	bool is_to_come;     /* the file is not here yet; its data takes at least … */
+	uint64_t least_data; /* … so many bytes */
 	char *object;        /* the --object that defines its key; NULL: it needs none */
 };
 void image_free(struct image *image);

@@ -71,6 +71,16 @@ note "a restore from the vault"
 refused 1 'allow-restore near=' ctl vm backup restore $name --vault "$peer" --as fetched
 done_ lab exec vault clusterd-vault setup --allow-restore near=1h
 has "its list" "${point#*/}" "$(ctl vm backup list --vault "$peer")"
+for plan in --plan --yes; do
+	refused 1 "$name already exists" ctl vm backup restore $name --vault "$peer" $plan
+	refused 1 'already named local' ctl vm backup restore $name --vault "$peer" --as local $plan
+	refused 1 'is not stopped' ctl vm backup restore $name --vault "$peer" --in-place $plan
+	refused 3 'no volume' ctl vm backup restore $name --vault "$peer" --as fetched --volume none $plan
+	refused 3 'has no disk vdz' ctl vm backup restore $name --vault "$peer" --disk vdz --to /var/vdz.raw $plan
+done
+equal "the plan" "${point#*/} true true" "$(ctl vm backup restore $name --vault "$peer" --as fetched --plan --json |
+	field '" ".join([d["point"], str(d["fetch_bytes"] > 0).lower(), str("/fetched/" in d["files"][0]["path"]).lower()])')"
+equal "what was fetched for these" "" "$(find "$lab_dir/shared" "$vault" -name '.from-vault*')"
 # The vault repairs the key slot of its own image, for which it needs no key.
 slot=$(lab exec vault grep -abo -m 1 LUKS "$held/$point/vdb.qcow2" | sed -n '1s/:.*//p')
 done_ lab exec vault dd if=/dev/zero of="$held/$point/vdb.qcow2" bs=1 count=16 seek=$((slot + 8192)) conv=notrunc

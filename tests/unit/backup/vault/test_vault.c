@@ -532,6 +532,7 @@ static pid_t remove_until_awaited(void)
 static void test_fetch(void)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(backup_point_freep) struct backup_point *outline = NULL;
 	_cleanup_(json_decrefp) json_t *rows = NULL;
 	pid_t remover;
 
@@ -546,6 +547,13 @@ static void test_fetch(void)
 	remover = remove_until_awaited();
 	CU_ASSERT(fetch_as(A) == 0 && waitpid(remover, NULL, 0) == remover);
 	CU_ASSERT(shell("qemu-img compare fetched/%s/vda.qcow2 a/vda.raw", A->point));
+	CU_ASSERT(shell("mkdir outline"));
+	CU_ASSERT_EQUAL(peer_fetch_outline(&C->identity, &B->place, SCENE_UUID, A->point, "outline",
+					   &outline, &why), -EREMOTE);
+	CU_ASSERT_EQUAL_FATAL(peer_fetch_outline(&A->identity, &B->place, SCENE_UUID, A->point,
+						 "outline", &outline, &why), 0);
+	CU_ASSERT(backup_point_disk(outline, "vda") && shell("test ! -e outline/vda.qcow2"));
+	CU_ASSERT(shell("cmp outline/definition.xml fetched/%s/definition.xml", A->point));
 	CU_ASSERT(shell(VAULT "setup --allow-restore a=1ms", sites_build));
 	CU_ASSERT_EQUAL(fetch_as(A), -EREMOTE);
 	sites_end();
