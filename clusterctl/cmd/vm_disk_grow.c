@@ -17,6 +17,7 @@
 #include "clusterctl/vm/clone/source_image.h"
 #include "clusterctl/vm/image_size.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "file/file.h"
 
 #define MIB (UINT64_C(1) << 20)
 
@@ -28,6 +29,8 @@ struct growth {
 	const char *path, *format;
 	struct image_size now;
 	uint64_t bytes;		/* afterwards */
+	bool adds;		/* that was computed from `now` */
+	int lock;		/* of an image, from before `now` was read; or -1 */
 };
 
 /* Without a size, the cluster only says whether this disk can grow at all. */
@@ -86,6 +89,11 @@ static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl
 		growth->now.bytes = volume_disk_bytes(growth->volume, growth->on_volume);
 		return true;
 	}
+	if (!cli_has(ctl->call, "plan") && image_size_lock(growth->path, &growth->lock) == -EBUSY)
+		return CTL_REFUSE(ret_error, "busy",
+				  "disk %s of %s is being enlarged by another command: check its "
+				  "size with clusterctl vm disk list %s when that has finished",
+				  growth->target, growth->vm, growth->vm);
 	r = image_size_read(growth->path, growth->format, &growth->now);
 	if (r < 0)
 		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
@@ -115,7 +123,8 @@ static bool growth_take_size(struct growth *growth, const char *word, struct ctl
 					    "%s is too large: a size must be below 2048T", word);
 		return false;
 	}
-	bytes = (mib + (*word == '+' ? (growth->now.bytes + MIB - 1) / MIB : 0)) * MIB;
+	growth->adds = *word == '+';
+	bytes = (mib + (growth->adds ? (growth->now.bytes + MIB - 1) / MIB : 0)) * MIB;
 	if (growth->on_volume)
 		bytes = (bytes + LVM_EXTENT_BYTES - 1) / LVM_EXTENT_BYTES * LVM_EXTENT_BYTES;
 	if (bytes < growth->now.bytes)
@@ -232,8 +241,8 @@ static int growth_run_on_lun(struct ctl *ctl, const struct growth *growth, bool 
 {
 	struct ctl_error error = { 0 };
 
-	if (!volume_disk_extend(ctl, growth->volume, growth->on_volume, growth->bytes, plan,
-				&error))
+	if (!volume_disk_extend(ctl, growth->volume, growth->on_volume, growth->bytes,
+				!growth->adds, plan, &error))
 		return ctl_fail(ctl, &error);
 	return growth_tell(ctl, growth, plan, change);
 }
@@ -287,9 +296,10 @@ static int growth_run(struct ctl *ctl, const struct cli_call *call, struct growt
 int cmd_vm_disk_grow(struct ctl *ctl, const struct cli_call *call)
 {
 	struct growth growth = { .vm = cli_word(call, 0), .target = cli_word(call, 1), .path = "",
-				 .format = "" };
+				 .format = "", .lock = -1 };
 	int exit = growth_run(ctl, call, &growth);
 
+	closep(&growth.lock);
 	json_decref(growth.record);
 	json_decref(growth.volumes);
 	return exit;

@@ -60,6 +60,27 @@ int image_size_read(const char *path, const char *format, struct image_size *ret
 	return r;
 }
 
+/* NFS and GFS2 show such a lock to all nodes. libvirt and QEMU lock only bytes below this one. */
+int image_size_lock(const char *path, int *ret_fd)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_start = 1000, .l_len = 1 };
+	struct stat file;
+	int fd, r;
+
+	if (*path != '/' || stat(path, &file) < 0 || !S_ISREG(file.st_mode))
+		return -ENOTSUP;
+	fd = open(path, O_WRONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return -errno;
+	if (fcntl(fd, F_OFD_SETLK, &lock) == 0) {
+		*ret_fd = fd;
+		return 0;
+	}
+	r = errno == EAGAIN || errno == EACCES ? -EBUSY : -errno;
+	close(fd);
+	return r;
+}
+
 bool image_size_is_reserved(const struct image_size *size)
 {
 	return size->used >= size->bytes;

@@ -15,6 +15,12 @@ struct image_size {
 /* format: by the definition, never by the content. -ENOTSUP: another format, or no file. */
 int image_size_read(const char *path, const char *format, struct image_size *ret);
 
+/*
+ * Keeps other commands, on any node, from changing its size until the descriptor is closed.
+ * -EBUSY: one has that lock. Another -errno: this user or file system cannot lock the image.
+ */
+int image_size_lock(const char *path, int *ret_fd);
+
 /* Whether it has all its room on the volume already. */
 bool image_size_is_reserved(const struct image_size *size);
 

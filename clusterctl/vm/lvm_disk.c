@@ -211,13 +211,13 @@ static bool lvm_disk_await_size(struct ctl *ctl, const char *volume, const char 
 }
 
 bool volume_disk_extend(struct ctl *ctl, const json_t *volume, const char *name, uint64_t bytes,
-			bool plan, struct ctl_error *ret_error)
+			bool may_join, bool plan, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *value = mem_printf("%s:%" PRIu64, name, bytes / MIB);
 	const char *volume_name = field_text(volume, "name");
 	json_t *verdict = NULL;
 
-	if (!lvm_disk_gets(volume, name, bytes) &&
+	if (!(may_join && lvm_disk_gets(volume, name, bytes)) &&
 	    !ctl_change(ctl,
 			json_pack("{s:s,s:{s:o},s:b}", "do", "command", "command", "volume_set",
 				  volume_setting(volume_name, "extend", value), "plan", plan),

@@ -28,11 +28,12 @@ enum { LVM_EXTENT_BYTES = 4 << 20 };
 uint64_t volume_disk_bytes(const json_t *volume, const char *name);
 
 /*
- * Asks for it to have that size, unless that was done, and waits until each node sees the size. The
- * growth goes on if the wait ends early. plan: only asks whether it could. False with an error.
+ * Asks for it to have that size, and waits until each node sees the size. The growth goes on if the
+ * wait ends early. may_join: it is enough that somebody has asked for that size already. plan: only
+ * asks whether it could. False with an error.
  */
 bool volume_disk_extend(struct ctl *ctl, const json_t *volume, const char *name, uint64_t bytes,
-			bool plan, struct ctl_error *ret_error);
+			bool may_join, bool plan, struct ctl_error *ret_error);
 
 /* Asks for it to be removed; this goes on by itself. */
 bool volume_disk_drop(struct ctl *ctl, const char *volume, const char *name,

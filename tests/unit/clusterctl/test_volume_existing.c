@@ -89,6 +89,12 @@ static void test_grown(void)
 		  .err = "was aborted in the meantime",
 		  .script = { FINDS, ONLINE(DISK("there", "10") "," PART),
 			      ONLINE(DISK("there", "10")) } },
+		/* Another command adds as much, which must not count for both. */
+		{ .line = "vm disk grow db vda +5M",
+		  .exit = 1,
+		  .err = "it is growing",
+		  .script = { FINDS, ONLINE(DISK("there", "10") "," PART),
+			      { "{\"do\":\"command\"}", { NO("busy", "it is growing") } } } },
 		/* A backup has begun meanwhile. */
 		{ .line = "vm disk grow db vda +5M",
 		  .exit = 1,

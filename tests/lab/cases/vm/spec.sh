@@ -55,6 +55,25 @@ equal "the changes" "memory_mib:now disks.vda.size_mib:now disks.vdd:now tags:no
 equal "the grown disk" $((16 << 20)) "$(stat -c %s "$lab_dir/shared/$name/vda.raw")"
 equal "a new secret" cloud_init:now "$(changes '"cloud_init": {"user_data": "#!/bin/sh"}' --delete-disks)"
 
+note "each of several simultaneous commands adds its size, or is refused"
+growing=() expected=16
+for _ in 1 2 3; do
+	ctl vm disk grow $name vda +1M &
+	growing+=($!)
+done
+for pid in "${growing[@]}"; do
+	! wait "$pid" || expected=$((expected + 1))
+done
+while_locked() { # COMMAND...
+	python3 -c 'import fcntl, subprocess, sys
+with open(sys.argv[1], "r+b") as image:
+    fcntl.lockf(image, fcntl.LOCK_EX, 1, 1000)
+    sys.exit(subprocess.call(sys.argv[2:]))' "$lab_dir/shared/$name/vda.raw" "$@"
+}
+refused 1 'being enlarged by another command' while_locked "$lab_dir/clusterctl" vm disk grow $name vda +1M
+((expected > 16)) || fail "all were refused"
+equal "the disk" $((expected << 20)) "$(stat -c %s "$lab_dir/shared/$name/vda.raw")"
+
 note "a saved document does not detach a disk that was added since"
 ctl vm spec $name | sed 's/"notes": *"[^"]*"/"notes": "saved"/' >"$scratch/saved.json"
 saved() { ctl vm apply $name - "$@" <"$scratch/saved.json"; }
