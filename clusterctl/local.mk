@@ -560,6 +560,6 @@ unit_tests += \
 tests_unit_clusterctl_cmd_test_replica_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=conf_of_node
 
 # The completion in a real bash, with the program that was built.
-checkers += %D%/completion/check
+checkers += %D%/completion/check tests/agents/check-apt
 
 dist_pkglibexec_SCRIPTS = %D%/maintain/clusterd-apt
