@@ -92,6 +92,7 @@ static char *list_images(const struct state *state, const Wire__Vm *vm, bool for
 	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
 	const Wire__Disk *replaced = find_replaced_disk(vm);
 	char why[DOMAIN_WHY_SIZE];
+	bool skips = false;
 
 	if (domain_edit_read(vm->xml, strlen(vm->xml), &hardware, why, sizeof(why)) < 0)
 		return mem_strdup(why);
@@ -101,8 +102,12 @@ static char *list_images(const struct state *state, const Wire__Vm *vm, bool for
 		const char *unfit = why_disk_is_unfit(state, hardware, vm, disk, for_backup);
 		Wire__SnapshotLayer *layer;
 
-		if (!running_disks_cover(vm, disk) || (for_backup && backup_skips(vm, disk)))
+		if (!running_disks_cover(vm, disk))
 			continue;
+		if (for_backup && backup_skips(vm, disk)) {
+			skips = true;
+			continue;
+		}
 		if (unfit)
 			return mem_printf(MSG_SNAPSHOT_DISK_UNFIT, disk->target, disk->source,
 					  unfit);
@@ -116,6 +121,8 @@ static char *list_images(const struct state *state, const Wire__Vm *vm, bool for
 	if (!snapshot->n_layers && replaced)
 		return mem_printf(MSG_SNAPSHOT_DISK_REPLACED, replaced->target, vm->name, vm->name,
 				  vm->name);
+	if (!snapshot->n_layers && skips)
+		return mem_printf(MSG_SNAPSHOT_ALL_SKIPPED, vm->name, vm->name);
 	return snapshot->n_layers ? NULL : mem_printf(MSG_SNAPSHOT_NO_DISKS, vm->name);
 }
 

@@ -376,6 +376,21 @@ static void test_edit_waits(void)
 	world_free(world);
 }
 
+static void test_all_skipped(void)
+{
+	struct world *world = world_with_store();
+
+	world_raise_level(world, FEATURE_STORE_2);
+	CU_ASSERT_STRING_EQUAL(world_set(world, VM, "backup_skip", "vdb"), "");
+	want(world, WIRE__VM__WANTED__STOPPED);
+	world_settle(world, 5000);
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION(DISK("vdb"))), "");
+	REFUSED(back_up(world), MSG_SNAPSHOT_ALL_SKIPPED);
+	CU_ASSERT_STRING_EQUAL(edit(world, DEFINITION("")), "");
+	REFUSED(back_up(world), MSG_SNAPSHOT_NO_DISKS);
+	world_free(world);
+}
+
 /* ------------------------------------------------------------------ at rest */
 
 static const char *add_clone(struct world *world, const Wire__Vm *source)
@@ -996,6 +1011,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "no snapshot", test_no_snapshot }, { "edit waits", test_edit_waits },
 	  { "at rest", test_at_rest }, { "saved", test_saved },
 	  { "other backup", test_other_backup }, { "device", test_device },
+	  { "all skipped", test_all_skipped },
 	  { "device and fencing", test_device_fencing },
 	  { "device and a lone volume", test_device_lone_volume },
 	  { "device and a full volume", test_device_full_volume },
