@@ -33,9 +33,23 @@ static void put_text(json_t *request, const char *key, const char *value)
 		json_object_set_new(request, key, json_string(value));
 }
 
+/* The node that fails to plug a device does not know which command has asked for it. */
+static struct change change_of(const struct cli_call *call)
+{
+	bool plugs = text_list_has("vm disk add,vm disk remove,vm nic add,vm nic remove",
+				   call->command->words);
+
+	return (struct change){
+		.name = cli_word(call, 0),
+		.done = "%s is changed",
+		.if_failed = plugs ? "With --next-start, the change is made at the VM's next start."
+				   : NULL,
+	};
+}
+
 static int hardware_send_change(struct ctl *ctl, const struct cli_call *call, json_t *request)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
+	struct change change = change_of(call);
 
 	return change_run(ctl, request, &change);
 }
@@ -191,7 +205,7 @@ static void warn_of_back(struct ctl *ctl, const struct cli_call *call, const cha
 
 int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
+	struct change change = change_of(call);
 	size_t sizes = count_sizes(call);
 	struct ctl_error error = { 0 };
 	int exit;
@@ -373,7 +387,7 @@ static void say_disk_stays(const char *vm, const char *path, const char *format)
 static int disk_send_add(struct ctl *ctl, const struct cli_call *call, const char *path,
 			 const char *format, json_t *request)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
+	struct change change = change_of(call);
 	struct ctl_error error = { 0 };
 	json_t *verdict = NULL;
 	int exit;
@@ -442,7 +456,7 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 
 static int add_new_disk(struct ctl *ctl, const struct cli_call *call)
 {
-	struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
+	struct change change = change_of(call);
 	json_t *volumes = NULL, *vm = NULL, *request, *verdict = NULL;
 	struct new_disks disks = { 0 };
 	struct ctl_error error = { 0 };

@@ -215,6 +215,8 @@ int change_finish(struct ctl *ctl, json_t *verdict, const struct change *change)
 		say_begun(verdict, change);
 	else
 		say_accepted(verdict, change);
+	if (change->if_failed && field_is(operation, "outcome", "failed"))
+		ctl_say("%s", change->if_failed);
 	json_decref(causes);
 	json_decref(operation);
 	json_decref(verdict);

@@ -14,6 +14,7 @@ struct change {
 		*done; /* what to say when the daemon has nothing to say; a %s becomes the name */
 	bool cancels;  /* it is good when the operation ends as cancelled */
 	bool looks_back; /* the operation may have ended long ago */
+	const char *if_failed; /* what to say after an operation that has failed; may be NULL */
 	bool adds;     /* it adds the VM, however its first start ends */
 };
 

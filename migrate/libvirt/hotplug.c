@@ -35,8 +35,7 @@ static void hotplug_fail(const struct changing *changing, const char *what)
 
 	if (strstr(why, "PCI slots") || strstr(why, "PCI buses"))
 		outcome_set(changing->outcome, code,
-			    "the VM has no free PCI slot for hot-plugging: add the device at the "
-			    "next start (--next-start)");
+			    "the VM has no free PCI slot for hot-plugging");
 	else
 		outcome_set(changing->outcome, code, "%s: %s", what, why);
 }
@@ -93,8 +92,7 @@ static void hotplug_attach(const struct changing *changing)
 
 	if (there == THERE && !is_the_one(changing, buf_str(&xml)))
 		outcome_set(changing->outcome, OUTCOME_FAILED,
-			    "the guest already has a different device %s: remove it first, or add "
-			    "the new one at the next start (--next-start)",
+			    "the guest already has a different device %s",
 			    changing->change->device);
 	if (there != NOT_THERE)
 		return;
@@ -110,8 +108,7 @@ static bool ask_to_go(const struct changing *changing, const char *xml)
 	    connection_error_code() == VIR_ERR_DEVICE_MISSING ||
 	    strstr(connection_error(), "already in the process of unplug"))
 		return true;
-	hotplug_fail(changing, "the device cannot be removed while the VM is running, only at its "
-		     "next start (--next-start)");
+	hotplug_fail(changing, "the device cannot be removed while the VM is running");
 	return false;
 }
 
@@ -136,8 +133,7 @@ static void remove_device(const struct changing *changing)
 	}
 	outcome_set(changing->outcome, OUTCOME_FAILED,
 		    "the guest did not release %s within %d s: the device may be in use, or the "
-		    "guest may still be booting. The guest may release it later; --next-start "
-		    "removes it at the next start",
+		    "guest may still be booting. The guest may release it later",
 		    changing->change->device, STILL_MS / 1000);
 }
 

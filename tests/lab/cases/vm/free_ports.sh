@@ -15,6 +15,7 @@ END
 done_ ctl vm disk add $name shared:1M
 said=$(ctl vm disk add $name shared:1M 2>&1) && fail "a second disk has found a port"
 has "the failure" "no free PCI slot" "$said"
+has "its way on" "With --next-start" "$said"
 has "its advice" "run clusterctl vm disk add $name " "$said"
 read -ra advice <<<"${said##*run clusterctl }"
 
