@@ -221,6 +221,8 @@ void leader_leaving(struct core *core, struct update *update);
  * be done.
  */
 void leader_vms(struct core *core, struct update *update);
+/* leader_proposed_lately() for the VM as it is now. */
+bool leader_vm_proposed_lately(struct core *core, const Wire__Vm *vm, struct update *update);
 /* Proposes the step of the VM as it is now, unless one was proposed just now. */
 void leader_propose_step(struct core *core, const Wire__Vm *vm, Wire__VmStep *step,
 			 struct update *update);
@@ -273,5 +275,8 @@ void leader_volumes(struct core *core, struct update *update);
  * (clusterd/core/vm/migration_queue.h). Restarts go first.
  */
 void leader_moves(struct core *core, struct update *update);
+/* Begins the VM's queued migration, or lets it fail if anything is against it. */
+void leader_propose_turn(struct core *core, const Wire__Vm *vm, uint64_t follows,
+			 const char *against, struct update *update);
 
 #endif

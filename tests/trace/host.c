@@ -75,6 +75,7 @@ struct host {
 	struct waiting asks[ASKS];
 	struct host *peers[PEERS];
 	const char *fails[HOST_ACTS];
+	uint64_t only_vm;
 	Wire__AgentRequest *last[HOST_ACTS];
 	uint64_t lun_mib;
 	const char *complaint;	/* of its volume, which works */
@@ -144,6 +145,16 @@ static void keep_ask(struct host *host, enum host_act_kind kind, const Wire__Age
 void host_fail(struct host *host, enum host_act_kind kind, const char *why)
 {
 	host->fails[kind] = why;
+}
+
+void host_fail_only(struct host *host, uint64_t vm)
+{
+	host->only_vm = vm;
+}
+
+static const char *failure_for(const struct host *host, enum host_act_kind kind, uint64_t vm)
+{
+	return !host->only_vm || host->only_vm == vm ? host->fails[kind] : NULL;
 }
 
 void host_save_slowly(struct host *host, bool yes)
@@ -698,7 +709,7 @@ static void do_start(struct host *host, struct waiting *waiting)
 	struct domain_here *domain = take(host, waiting->request->domain);
 
 	keep_ask(host, HOST_START, waiting->request);
-	if (host->fails[HOST_START]) {
+	if (failure_for(host, HOST_START, domain->vm)) {
 		domain->state = STATE(ABSENT);
 		answer(host, waiting, failure_code(host->fails[HOST_START]),
 		       host->fails[HOST_START]);
@@ -821,7 +832,8 @@ static void do_migrate(struct host *host, struct waiting *waiting)
 		do_postcopy(host, waiting, domain, to);
 		return;
 	}
-	if (!to || !to->agent || move_fails(host, waiting)) {
+	if (!to || !to->agent || failure_for(to, HOST_ARRIVAL, domain->vm) ||
+	    move_fails(host, waiting)) {
 		there = to ? find(to, domain->vm) : NULL;
 		if (exists(there) && there->state == STATE(INCOMING))
 			end(to, there, WIRE__VM_REPORT__CAUSE__INCOMING_LOST);

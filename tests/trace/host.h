@@ -18,7 +18,7 @@ struct host;
 
 enum host_act_kind {
 	HOST_START, HOST_MOVE, HOST_SAVE, HOST_STOP, HOST_RESTORE, HOST_DROP, HOST_CHANGE,
-	HOST_CHECK, HOST_HAND_OVER, HOST_ACTS
+	HOST_CHECK, HOST_HAND_OVER, HOST_ARRIVAL, HOST_ACTS
 };
 
 struct host *host_new(void *world, unsigned node);
@@ -32,6 +32,8 @@ void host_daemon_gone(struct host *host);	/* with all agents */
 void host_power_off(struct host *host);
 void host_peer_gone(struct host *host, unsigned node);
 void host_fail(struct host *host, enum host_act_kind kind, const char *why);
+/* From now on, only this VM's starts and arrivals fail as host_fail() says; 0: those of all. */
+void host_fail_only(struct host *host, uint64_t vm);
 /*
  * Saves have no result by their deadline, or are said to have failed if they do, and go on until
  * they are called off or end.

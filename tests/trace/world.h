@@ -147,6 +147,10 @@ void world_set_clock(struct world *world, unsigned node, uint64_t ahead_ms);
 void world_fail_starts(struct world *world, unsigned node, const char *why);
 /* "hopeless…": by the VM's limits; "hopeless below 5000 ms": if its pause may not be as long. */
 void world_fail_moves(struct world *world, const char *why);
+/* No live migration reaches the node. */
+void world_fail_arrivals(struct world *world, unsigned node, bool yes);
+/* Starts and arrivals that are set to fail do so only for this VM. */
+void world_fail_only(struct world *world, const char *vm);
 void world_fail_saves(struct world *world, const char *why);
 void world_fail_stops(struct world *world, const char *why);	/* of a Windows */
 void world_fail_restores(struct world *world, unsigned node, const char *why);

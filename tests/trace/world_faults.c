@@ -312,6 +312,17 @@ void world_fail_moves(struct world *world, const char *why)
 		host_fail(world->machines[n].host, HOST_MOVE, why);
 }
 
+void world_fail_arrivals(struct world *world, unsigned node, bool yes)
+{
+	host_fail(world->machines[node].host, HOST_ARRIVAL, yes ? "" : NULL);
+}
+
+void world_fail_only(struct world *world, const char *vm)
+{
+	for (unsigned n = 1; n <= world->nodes; n++)
+		host_fail_only(world->machines[n].host, world_vm(world, vm)->id);
+}
+
 void world_fail_saves(struct world *world, const char *why)
 {
 	for (unsigned n = 1; n <= world->nodes; n++)

@@ -163,32 +163,15 @@ static bool party_has(const struct party *party, const Wire__Vm *vm)
 	return false;
 }
 
-static void party_add(struct party *party, const Wire__Vm *vm)
+static bool goes_along(const Wire__Vm *vm, const Wire__Vm *other)
 {
-	party->vms = mem_resize(party->vms, party->n + 1, sizeof(*party->vms));
-	party->vms[party->n++] = vm;
-}
-
-static bool stays_for_now(const Wire__Vm *vm)
-{
-	return vm->phase == WIRE__VM__PHASE__RUN && !vm->queued;
+	return vm->phase == WIRE__VM__PHASE__RUN && other->owner == vm->owner &&
+	       other->phase == WIRE__VM__PHASE__RUN && !other->queued;
 }
 
 static void party_find(const struct state *state, const Wire__Vm *vm, struct party *ret)
 {
-	char word[AFFINITY_WORD_MAX + 1];
-
-	*ret = (struct party){ 0 };
-	party_add(ret, vm);
-	for (size_t m = 0; vm->phase == WIRE__VM__PHASE__RUN && *vm->together && m < ret->n; m++)
-		for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
-			const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
-
-			if (other->owner == vm->owner && *other->together && stays_for_now(other) &&
-			    !party_has(ret, other) &&
-			    affinity_binds(state, ret->vms[m], other, word))
-				party_add(ret, other);
-		}
+	ret->vms = affinity_group(state, vm, goes_along, &ret->n);
 }
 
 static void name_one_more(struct buf *names, size_t *n, const char *name)

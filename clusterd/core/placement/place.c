@@ -590,6 +590,22 @@ static uint64_t best_of(uint64_t mask, uint64_t avoided, uint64_t quarantine)
 	return mask & ~avoided ? mask & ~avoided : mask;
 }
 
+/* The nodes from which a mandatory rule keeps the VM. Partners on its own node go along. */
+static uint64_t ruled_out(const struct state *state, const Wire__Vm *vm)
+{
+	uint64_t partners = affinity_partner_nodes(state, vm) & ~vm_holders(vm);
+	uint64_t nodes = partners ? ~partners : 0;
+	char room[256];
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		uint32_t id = (uint32_t)state_id_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (!(nodes & vm_phase_bit(id)) && place_rival(state, vm, id, room, sizeof(room)))
+			nodes |= vm_phase_bit(id);
+	}
+	return nodes;
+}
+
 /* By the VMs' positions; NULL if it is quicker to ask each node about each of those n VMs. */
 static uint64_t *candidates_for_many(const struct state *state, uint64_t ready, size_t n)
 {
@@ -636,8 +652,9 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 		layout.vms[at].starts =
 			best_of(layout.vms[at].starts, 0, mtu_small_nodes(state, vms[i]));
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;
-		/* The last try is kept for another node: after that it would be given up. */
-		if (vms[i]->tries + 1 >= tries)
+		/* The last try is kept for another node, if the rules allow one. */
+		if (avoid && vms[i]->tries + 1 >= tries &&
+		    (mask & ~avoid & ~ruled_out(state, vms[i])))
 			again[wanted[i]] &= ~avoid;
 		if (stay && stay[i])
 			prefer_node(&layout.vms[wanted[i]], stay[i]);
@@ -681,6 +698,13 @@ static uint64_t nodes_for(const struct state *state, uint64_t ready,
 	return evacuee->method == WIRE__VM__DRAIN__LIVE
 		       ? place_movable(state, ready, evacuee->vm)
 		       : allowed_nodes(state, ready, evacuee->vm, check_for(evacuee));
+}
+
+uint64_t place_open_nodes(const struct state *state, uint64_t ready,
+			  const struct evicted_vm *evacuee)
+{
+	return nodes_for(state, ready, evacuee) & ~ruled_out(state, evacuee->vm) &
+	       ~vm_holders(evacuee->vm);
 }
 
 void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,

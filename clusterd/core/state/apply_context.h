@@ -459,6 +459,8 @@ void apply_starts_forget(Wire__Vm *vm);
 void apply_starts_removed(struct apply *apply, Wire__Vm *vm, uint32_t node);
 /* The node may be able to start what it could not. */
 void apply_node_changed(struct apply *apply, uint32_t node);
+/* The VM runs on a node now, on which partners (together=) that were given up may start. */
+void apply_partner_arrived(struct apply *apply, const Wire__Vm *partner);
 /* Do two reports differ in what the node has or can do? before may be NULL. */
 bool apply_facts_differ(const Wire__NodeFacts *before, const Wire__NodeFacts *now);
 

@@ -119,6 +119,7 @@ enum feature {
 	FEATURE_VOLUME_MARKS = 4,	/* a directory is known by a mark on it */
 	FEATURE_TRIALS = 4,		/* nodes object to definitions; the last that ran is kept */
 	FEATURE_HALF_DEAD = 4,		/* a node says that its disk has failed; node fence */
+	FEATURE_PARTNER_RETRIES = 4,	/* a given-up VM is tried on the next node of its group */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -439,6 +439,51 @@ bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__V
 	return false;
 }
 
+uint64_t affinity_partner_nodes(const struct state *state, const Wire__Vm *vm)
+{
+	char word[AFFINITY_WORD_MAX + 1];
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; *vm->together && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (*other->together && (vm_holders(other) & ~nodes) &&
+		    affinity_binds(state, vm, other, word))
+			nodes |= vm_holders(other);
+	}
+	return nodes;
+}
+
+static bool group_has(const Wire__Vm *const *group, size_t n, const Wire__Vm *vm)
+{
+	for (size_t i = 0; i < n; i++)
+		if (group[i]->id == vm->id)
+			return true;
+	return false;
+}
+
+const Wire__Vm **affinity_group(const struct state *state, const Wire__Vm *vm,
+				affinity_counts_fn *counts, size_t *ret_n)
+{
+	const Wire__Vm **group = mem_new_array(const Wire__Vm *, 1);
+	char word[AFFINITY_WORD_MAX + 1];
+	size_t n = 0;
+
+	group[n++] = vm;
+	for (size_t m = 0; *vm->together && m < n; m++)
+		for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+			const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+			if (!*other->together || !counts(vm, other) || group_has(group, n, other) ||
+			    !affinity_binds(state, group[m], other, word))
+				continue;
+			group = mem_resize(group, n + 1, sizeof(*group));
+			group[n++] = other;
+		}
+	*ret_n = n;
+	return group;
+}
+
 static bool have_common_word(const char *own, const char *theirs)
 {
 	const char *word;

@@ -88,6 +88,12 @@ const Wire__Vm *affinity_device_taken(const struct state *state, const Wire__Vm 
  */
 bool affinity_binds(const struct state *state, const Wire__Vm *vm, const Wire__Vm *other,
 		    char *ret_word);
+/* The nodes that may hold a VM to which this one is bound. */
+uint64_t affinity_partner_nodes(const struct state *state, const Wire__Vm *vm);
+/* The VM, and all that count and are bound to it, also through each other. For free(). */
+typedef bool affinity_counts_fn(const Wire__Vm *vm, const Wire__Vm *other);
+const Wire__Vm **affinity_group(const struct state *state, const Wire__Vm *vm,
+				affinity_counts_fn *counts, size_t *ret_n);
 /*
  * Whether the VM must be together with one that is to run, and that has the same device or fixed
  * port. Only one of the two can start after a node's death, and it need not be this one.

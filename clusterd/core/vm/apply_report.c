@@ -97,6 +97,7 @@ static void now_running(struct apply *apply, const struct report *report)
 	}
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_RUNS_ON,
 		       node_name(apply->state, report->id));
+	apply_partner_arrived(apply, vm);
 	apply_incident_ready(apply, vm->id, false);
 	apply_incident_runs(apply, vm->id, report->id, vm->ready[0]);
 	if (vm->wanted == WIRE__VM__WANTED__RUNNING)

@@ -10,6 +10,8 @@
 #include "base/mem.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/affinity.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -125,6 +127,28 @@ void apply_node_changed(struct apply *apply, uint32_t node)
 			continue;
 		copy = apply_vm_open(apply, vm->id);
 		retry_on_changed_node(apply, copy, node);
+		apply_vm_close(apply, copy);
+	}
+}
+
+void apply_partner_arrived(struct apply *apply, const Wire__Vm *partner)
+{
+	char word[AFFINITY_WORD_MAX + 1];
+
+	if (!*partner->together || !apply_has(apply, FEATURE_PARTNER_RETRIES))
+		return;
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		_cleanup_(freep) char *how = NULL;
+		Wire__Vm *copy;
+
+		if (vm->phase != WIRE__VM__PHASE__FAILED || !vm->failed_nodes ||
+		    (vm->failed_nodes & vm_phase_bit(partner->owner)) ||
+		    !affinity_binds(apply->state, vm, partner, word))
+			continue;
+		how = mem_printf(MSG_JUDGE_PARTNER_ARRIVED, partner->name, word);
+		copy = apply_vm_open(apply, vm->id);
+		begin_anew(apply, copy, partner->owner, how);
 		apply_vm_close(apply, copy);
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The leader empties the nodes that are being drained: it chooses a target and a method for each
- * VM, and tries again after a failure.
+ * VM, and tries again after a failure. The VMs of a together= group share their tries and timer.
  */
 #include "clusterd/core/leader_private.h"
 
@@ -37,6 +37,8 @@ struct evacuee {
 	enum drain_stage stage;
 	unsigned tries;			/* in it */
 	uint64_t tried;			/* nodes to which it did not come */
+	uint64_t barred;		/* nodes that another member of its group cannot go to */
+	bool held;			/* another member is busy, so the group cannot be placed */
 	bool awaited;			/* its owner's check is, or its stop */
 	uint32_t planned;		/* its target, while no migration on record names that */
 	uint64_t next_ms;		/* neither sent nor looked for a place before */
@@ -130,18 +132,27 @@ static const Wire__Operation *next_failure(const struct drain *drain, const Wire
 	return NULL;
 }
 
+/* Whether a move of the VM itself has failed, and not only one of a partner. */
+static bool has_failed_itself(const struct drain *drain, const Wire__Vm *vm)
+{
+	const Wire__Operation *op;
+
+	for (size_t at = SIZE_MAX; (op = next_failure(drain, vm, &at));)
+		if (!message_is(op->text, MSG_JUDGE_STAYS_WITH))
+			return true;
+	return false;
+}
+
 /*
  * When its time is up, one that should go live goes by way of a file. A paused one does so from the
  * start, unless that has failed.
  */
 static Wire__Vm__Drain drain_method(const struct drain *drain, const Wire__Vm *vm)
 {
-	size_t at = SIZE_MAX;
-
 	if (vm->drain != WIRE__VM__DRAIN__LIVE)
 		return vm->drain;
 	if (drain->stage == DRAIN_QUICK ||
-	    (drain_is_quick_for_pause(drain->state, vm) && !next_failure(drain, vm, &at)))
+	    (drain_is_quick_for_pause(drain->state, vm) && !has_failed_itself(drain, vm)))
 		return WIRE__VM__DRAIN__QUICK;
 	return WIRE__VM__DRAIN__LIVE;
 }
@@ -195,11 +206,23 @@ static bool is_stuck(const struct core *core, const struct drain *drain, const W
 	return evacuee->why && core->now_ms >= evacuee->stuck_ms + STUCK_MS;
 }
 
+static uint64_t open_nodes(const struct core *core, const struct drain *drain, const Wire__Vm *vm)
+{
+	return place_open_nodes(core->state, core->standing.ready_nodes,
+				&(struct evicted_vm){ vm, drain_method(drain, vm) });
+}
+
+static bool has_untried_node(const struct core *core, const struct drain *drain, const Wire__Vm *vm,
+			     const struct evacuee *evacuee)
+{
+	return open_nodes(core, drain, vm) & ~evacuee->barred & ~evacuee->tried;
+}
+
 /* Often enough; but a node that was not tried may take what others refuse. */
 static bool may_try(const struct core *core, const struct drain *drain, const Wire__Vm *vm,
 		    const struct evacuee *evacuee)
 {
-	uint64_t ready = core->standing.ready_nodes, left;
+	uint64_t ready = core->standing.ready_nodes;
 	uint64_t unfit = drain_method(drain, vm) == WIRE__VM__DRAIN__QUICK
 				 ? nodes_without_restore(drain, vm)
 				 : 0;
@@ -208,10 +231,8 @@ static bool may_try(const struct core *core, const struct drain *drain, const Wi
 		return false;
 	if (evacuee->tries < TRIES)
 		return true;
-	if (drain_method(drain, vm) != WIRE__VM__DRAIN__LIVE)
-		return false;
-	left = place_movable(core->state, ready, vm) & ~evacuee->tried & ~vm_phase_bit(vm->owner);
-	return left != 0;
+	return drain_method(drain, vm) == WIRE__VM__DRAIN__LIVE &&
+	       has_untried_node(core, drain, vm, evacuee);
 }
 
 /* The VM was tried often enough. */
@@ -246,13 +267,14 @@ static void drain_give_up_vm(struct core *core, struct drain *drain, const Wire_
 static void drain_queue_vm(struct core *core, struct drain *drain, const Wire__Vm *vm,
 			   struct evacuee *evacuee, struct update *update)
 {
-	struct evicted_vm evicted = { vm, drain_method(drain, vm), evacuee->tried,
-				      evacuee->planned };
+	struct evicted_vm evicted = { vm, drain_method(drain, vm), 0, evacuee->planned };
 	char why[WIRE_TEXT_MAX];
 	enum way_on way = leader_way_on(core, vm, why, sizeof(why), update);
 
+	if (evacuee->tried && has_untried_node(core, drain, vm, evacuee))
+		evicted.avoided = evacuee->tried;
 	if (evicted.method == WIRE__VM__DRAIN__QUICK)
-		evicted.avoided = nodes_without_restore(drain, vm) ?: evacuee->tried;
+		evicted.avoided = nodes_without_restore(drain, vm) ?: evicted.avoided;
 	evacuee->awaited = way == WAY_ON_AWAITED;
 	drain->partner_awaited |= evacuee->awaited && *vm->together;
 	if (way == WAY_ON_CLEAR || evacuee->awaited)
@@ -288,6 +310,8 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 	} else if (obstacle) {
 		record_linef(why, sizeof(why), MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
 		drain_cannot_move(core, drain, vm, why, update);
+	} else if (evacuee->held) {
+		drain->busy++;
 	} else if (core->now_ms < evacuee->next_ms) {
 		update_wake(update, evacuee->next_ms);
 		if (is_stuck(core, drain, vm, evacuee))
@@ -301,6 +325,69 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 	} else {
 		drain->busy++;		/* until the next stage */
 	}
+}
+
+/* ---- groups ---- */
+
+static bool is_on_same_node(const Wire__Vm *vm, const Wire__Vm *other)
+{
+	return vm_holds(other, vm->owner);
+}
+
+/* The planner places a group only as a whole, so all members must be due at the same moment. */
+static void share_tries(struct core *core, const struct drain *drain, const Wire__Vm *const *group,
+			size_t n)
+{
+	struct evacuee all = { 0 };
+
+	for (size_t i = 0; i < n; i++) {
+		const struct evacuee *one = evacuee_of(core, drain, group[i]->id);
+
+		all.tries = one->tries > all.tries ? one->tries : all.tries;
+		all.next_ms = one->next_ms > all.next_ms ? one->next_ms : all.next_ms;
+		all.tried |= one->tried;
+		all.held |= !group[i]->unmanaged && !drain_leaves(drain->node, group[i]) &&
+			    !is_settled(drain, group[i]);
+	}
+	for (size_t i = 0; all.tried && !all.held && core->now_ms >= all.next_ms && i < n; i++)
+		all.barred |= ~open_nodes(core, drain, group[i]);
+	for (size_t i = 0; i < n; i++) {
+		struct evacuee *one = evacuee_of(core, drain, group[i]->id);
+
+		one->tries = all.tries;
+		one->next_ms = all.next_ms;
+		one->tried = all.tried;
+		one->held = all.held;
+		one->barred = all.barred;
+	}
+}
+
+static void unite_groups(struct core *core, const struct drain *drain)
+{
+	struct idmap united = { 0 };
+
+	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
+		struct evacuee *evacuee = idmap_get(&core->leader->evacuees, vm->id);
+		const Wire__Vm **group;
+		size_t n;
+
+		if (vm->owner != drain->node->id || idmap_get(&united, vm->id))
+			continue;
+		/* Its partners may have left, or the rule may be gone. */
+		if (evacuee) {
+			evacuee->held = false;
+			evacuee->barred = 0;
+		}
+		if (!*vm->together || drain_leaves(drain->node, vm))
+			continue;
+		group = affinity_group(core->state, vm, is_on_same_node, &n);
+		share_tries(core, drain, group, n);
+		while (n)
+			idmap_put(&united, group[--n]->id, &united);
+		free(group);
+	}
+	idmap_free(&united, NULL);
 }
 
 /* ---- where to ---- */
@@ -556,6 +643,8 @@ static void reconcile_drain(struct core *core, const Wire__Node *node, struct up
 		.vms = mem_new_array(struct evicted_vm, all),
 	};
 
+	if (acts)
+		unite_groups(core, &drain);
 	for (size_t i = 0; i < all; i++) {
 		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
 

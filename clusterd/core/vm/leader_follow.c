@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The leader sends VMs after a partner that has been moved (follow.h). */
+/* The leader sends VMs after a partner that has moved, or keeps them with it (follow.h). */
 #include "clusterd/core/leader_private.h"
 
 #include <stdlib.h>
@@ -10,6 +10,7 @@
 #include "clusterd/core/vm/follow.h"
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/judge.h"
+#include "wire/limits.h"
 
 enum {
 	FOLLOW_PAUSE_MS = 2000,		/* a client that moves them one by one goes first */
@@ -73,10 +74,51 @@ static bool find_followers(struct core *core, bool act, struct update *update)
 	return sent;
 }
 
+static void propose_stay(struct core *core, const Wire__Vm *stayer, const Wire__Vm *vm,
+			 const char *why, struct update *update)
+{
+	_cleanup_(freep) char *who = NULL;
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmCancel cancel = WIRE__VM_CANCEL__INIT;
+
+	if (vm->queued) {
+		leader_propose_turn(core, vm, 0, why, update);
+		return;
+	}
+	if (leader_vm_proposed_lately(core, vm, update))
+		return;
+	who = mem_printf(MSG_JUDGE_BY_TOGETHER, stayer->name);
+	cancel.name = vm->name;
+	command.who = who;
+	command.body_case = WIRE__COMMAND__BODY_VM_CANCEL;
+	command.vm_cancel = &cancel;
+	core_propose(core, &command, update);
+}
+
+static void keep_groups_whole(struct core *core, struct update *update)
+{
+	const struct state *state = core->state;
+	size_t running_n = state_running_count(state);
+	char why[WIRE_TEXT_MAX];
+
+	for (size_t o = state_count(state, WIRE__TABLE__TABLE_OPERATION); running_n && o-- > 0;) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, o);
+		const Wire__Vm *stayer = follow_stayer(state, op);
+
+		for (size_t i = 0; stayer && i < running_n; i++) {
+			const Wire__Operation *own = state_running_at(state, i);
+
+			if (follow_stays_too(state, op, own, why, sizeof(why)))
+				propose_stay(core, stayer, state_vm(state, own->vm), why, update);
+		}
+	}
+}
+
 void leader_follow(struct core *core, struct update *update)
 {
 	struct leader *leader = core->leader;
 
+	keep_groups_whole(core, update);
 	if (leader->follow_ms && !leader_lasted(core, leader->follow_ms, FOLLOW_PAUSE_MS, update))
 		return;
 	leader->follow_ms = find_followers(core, leader->follow_ms, update) ? core->now_ms : 0;

@@ -17,7 +17,7 @@
 /* A destination whose daemon starts anew is back in a moment. */
 enum { BACK_MS = 30000 };
 
-static void propose_turn(struct core *core, const Wire__Vm *vm, uint64_t follows,
+void leader_propose_turn(struct core *core, const Wire__Vm *vm, uint64_t follows,
 			 const char *against, struct update *update)
 {
 	_cleanup_(freep) char *image = NULL;
@@ -49,7 +49,7 @@ static bool can_begin(struct core *core, const Wire__Vm *vm, struct update *upda
 	    !leader_lasted(core, core->leader->nodes[id].since_ms, BACK_MS, update))
 		return false;
 	snprintf(why, sizeof(why), MSG_VM_NODE_NOT_UP, node_name(core->state, id));
-	propose_turn(core, vm, 0, why, update);
+	leader_propose_turn(core, vm, 0, why, update);
 	return false;
 }
 
@@ -100,7 +100,7 @@ void leader_moves(struct core *core, struct update *update)
 		place_fits(core->state, &core->loads, core->standing.ready_nodes,
 			   vm->queued->with_disks ? carry_view_make(core->state, vm, &view) : vm,
 			   vm->queued->to, why, sizeof(why));
-		propose_turn(core, vm, turns[i].follows, why, update);
+		leader_propose_turn(core, vm, turns[i].follows, why, update);
 	}
 	free(turns);
 	free(ending);

@@ -42,13 +42,17 @@ static struct watched_vm *watch_vm(struct core *core, const Wire__Vm *vm)
 	return watched;
 }
 
+bool leader_vm_proposed_lately(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	return leader_proposed_lately(core, &watch_vm(core, vm)->proposed_ms, update);
+}
+
 void leader_propose_step(struct core *core, const Wire__Vm *vm, Wire__VmStep *step,
 			 struct update *update)
 {
-	struct watched_vm *watched = watch_vm(core, vm);
 	Wire__Command command = WIRE__COMMAND__INIT;
 
-	if (leader_proposed_lately(core, &watched->proposed_ms, update))
+	if (leader_vm_proposed_lately(core, vm, update))
 		return;
 	step->vm = vm->id;
 	step->generation = vm->generation;
@@ -162,12 +166,40 @@ static bool is_restored(const Wire__Vm *vm)
 	return vm->phase == WIRE__VM__PHASE__SAVED && !vm->unmanaged;
 }
 
-/* Often enough, and on every node that could have it; unless it did start, and then ended. */
+/*
+ * Often enough, and on every node that could have it; unless it did start, and then ended. Only the
+ * nodes of its partners can have a member of a group.
+ */
 static bool tries_are_used_up(const struct core *core, const Wire__Vm *vm)
 {
-	return vm->tries >= state_setting_number(core->state, SET_RESTART_TRIES_TOTAL) &&
-	       (!vm->failed_nodes || !place_may_come(core->state, core->standing.ready_nodes, vm,
-						     vm->failed_nodes));
+	uint64_t partners;
+
+	if (vm->tries < state_setting_number(core->state, SET_RESTART_TRIES_TOTAL))
+		return false;
+	partners = affinity_partner_nodes(core->state, vm);
+	return !vm->failed_nodes || !place_may_come(core->state, core->standing.ready_nodes, vm,
+						    vm->failed_nodes | (partners ? ~partners : 0));
+}
+
+/*
+ * The group's try is not over while a partner is being started. If that fails too, all can go to
+ * another node; until then it would hold this VM to the node that has just failed.
+ */
+static bool awaits_partner(const struct state *state, const Wire__Vm *vm)
+{
+	char word[AFFINITY_WORD_MAX + 1];
+
+	if (!*vm->together || !vm->tried_nodes)
+		return false;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (other->phase == WIRE__VM__PHASE__STARTING &&
+		    (vm->tried_nodes & vm_phase_bit(other->owner)) &&
+		    affinity_binds(state, vm, other, word))
+			return true;
+	}
+	return false;
 }
 
 static bool is_held_by_site(struct core *core, const Wire__Vm *vm)
@@ -186,7 +218,8 @@ static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *up
 		return false;
 	}
 	watched = watch_vm(core, vm);
-	if (!looked_for(core, vm, update) || is_held_by_site(core, vm))
+	if (!looked_for(core, vm, update) || is_held_by_site(core, vm) ||
+	    awaits_partner(core->state, vm))
 		return false;
 	if (tries_are_used_up(core, vm)) {
 		leader_step(core, vm, WIRE__VM__PHASE__FAILED, 0,
@@ -208,9 +241,31 @@ static uint32_t stay_on(const struct core *core, const Wire__Vm *vm)
 	return vm->last_node;
 }
 
+/* The first member of a group to start chooses the node for those that still have to wait. */
+static uint64_t tried_by_partners(const struct core *core, const Wire__Vm *vm)
+{
+	const struct idmap *waiting = &core->leader->waiting;
+	char word[AFFINITY_WORD_MAX + 1];
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; *vm->together && vm->tries && i < idmap_count(waiting); i++) {
+		const Wire__Vm *other;
+		uint64_t failed, id;
+
+		idmap_at(waiting, i, &id);
+		other = state_vm(core->state, id);
+		if (!other || !vm_is_to_start(other))
+			continue;
+		failed = other->tried_nodes | other->unfit_nodes;
+		if ((failed & ~nodes) && affinity_binds(core->state, vm, other, word))
+			nodes |= failed;
+	}
+	return nodes;
+}
+
 static uint64_t nodes_to_avoid(const struct core *core, const Wire__Vm *vm)
 {
-	uint64_t nodes = vm->tried_nodes;
+	uint64_t nodes = vm->tried_nodes | tried_by_partners(core, vm);
 
 	if (vm->tries > state_setting_number(core->state, SET_RESTART_TRIES_HERE))
 		nodes |= vm_phase_bit(vm->last_node);

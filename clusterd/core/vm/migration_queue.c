@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "messages/vm.h"
 
@@ -94,12 +95,14 @@ static uint64_t vm_memory_mib(const Wire__Vm *vm)
 
 /*
  * Migrations go by the precedence of their causes, and then the small ones first. Within a cause,
- * those that have waited for long go first, in the order in which they were asked for.
+ * a group that has begun to move goes first. Then come those that have waited for long, in the
+ * order in which they were asked for.
  */
 struct turn_of {
 	const Wire__Vm *vm;
 	bool late;
 	Wire__VmMove__Cause cause;
+	bool joins;	/* a partner (together=) is at its destination, or on the way there */
 };
 
 static int compare_queued_moves(const void *a, const void *b)
@@ -108,6 +111,8 @@ static int compare_queued_moves(const void *a, const void *b)
 
 	if (x->cause != y->cause)
 		return x->cause < y->cause ? -1 : 1;
+	if (x->joins != y->joins)
+		return x->joins ? -1 : 1;
 	if (x->late != y->late)
 		return x->late ? -1 : 1;
 	if (!x->late && vm_memory_mib(x->vm) != vm_memory_mib(y->vm))
@@ -149,7 +154,9 @@ size_t queue_turns(const struct state *state, const Wire__Vm *const *vms, size_t
 
 	for (size_t i = 0; i < n; i++)
 		order[i] = (struct turn_of){ vms[i], has_waited_long(state, vms[i], wall_ms),
-					     arbiter_cause(state, vms[i]) };
+					     arbiter_cause(state, vms[i]),
+					     affinity_partner_nodes(state, vms[i]) &
+						     vm_phase_bit(vms[i]->queued->to) };
 	if (n > 1)
 		qsort(order, n, sizeof(order[0]), compare_queued_moves);
 	if (n)

@@ -13,7 +13,8 @@
  * guest runs on, and whatever is asked of it meanwhile takes the place of the move. The leader
  * begins it when its turn comes: the one with the least memory first, so that as many as possible
  * are soon over; but one that has waited for ten minutes goes before those that were asked for
- * later. None goes to a node while VMs are restarted there after a failure.
+ * later, and the VMs of a together= group go right after each other. None goes to a node while VMs
+ * are restarted there after a failure.
  *
  * A migration begins with seconds in which nothing is copied: the destination's QEMU is started and
  * asked what it can do. So the next one from a node begins when the last one's copy is about to

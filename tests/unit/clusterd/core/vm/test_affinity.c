@@ -7,6 +7,8 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/state/feature.h"
+#include "messages/judge.h"
+#include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/said.h"
 #include "tests/unit/trace_expect.h"
@@ -262,6 +264,89 @@ static void test_together_with_bound(void)
 	world_free(world);
 }
 
+/* The node of a and b has died. a runs on another one, and b has failed there that often. */
+static struct world *world_with_locked_partner(uint32_t level, unsigned tries)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, level);
+	start_with(world, "a", "together", "x");
+	start_with(world, "b", "together", "x");
+	CU_ASSERT(world_has(world, "a", 1) && world_has(world, "b", 1));
+	world_fail_only(world, "b");
+	for (unsigned node = 2; node <= 3; node++)
+		world_fail_starts(world, node, "its disk is locked");
+	world_kill_node(world, 1);
+	while (world_vm(world, "b")->tries < tries && world_now(world) < 3600000)
+		world_tick(world);
+	CU_ASSERT_EQUAL(world_vm(world, "b")->tries, tries);
+	for (unsigned node = 2; node <= 3; node++)
+		world_fail_starts(world, node, NULL);
+	world_settle(world, 100000);
+	return world;
+}
+
+/* The last attempt is not kept for a node that the rule forbids. */
+static void test_last_try_beside_partner(void)
+{
+	struct world *world = world_with_locked_partner(FEATURE_SECOND, 5);
+
+	CU_ASSERT(world_runs(world, "a") && world_has(world, "b", world_runs(world, "a")));
+	world_free(world);
+}
+
+static void test_last_try_beside_rival(void)
+{
+	struct world *world = world_new(2);
+
+	start_with(world, "a", "apart", "x");
+	world_fail_starts(world, 2, "its disk is locked");
+	start_with(world, "b", "apart", "x");
+	while (world_vm(world, "b")->tries < 5 && world_now(world) < 3600000)
+		world_tick(world);
+	world_fail_starts(world, 2, NULL);
+	world_settle(world, 100000);
+	CU_ASSERT_EQUAL(world_runs(world, "b"), 2);
+	world_free(world);
+}
+
+/* It is given up as a single VM would be, and so tried again when a node or its partner comes. */
+static void test_partner_given_up(void)
+{
+	for (int moves = 0; moves <= 1; moves++) {
+		struct world *world = world_with_locked_partner(
+			moves ? FEATURE_PARTNER_RETRIES : FEATURE_SECOND, 6);
+		const char *why = moves ? MSG_JUDGE_PARTNER_ARRIVED : MSG_VM_NODE_CHANGED;
+
+		CU_ASSERT_EQUAL(world_vm(world, "b")->phase, WIRE__VM__PHASE__FAILED);
+		if (moves)
+			world_move(world, "a", 0, WIRE__VM_MOVE__HOW__LIVE);
+		else
+			world_start_node(world, 1);
+		world_settle(world, 100000);
+		CU_ASSERT(world_runs(world, "a") && world_has(world, "b", world_runs(world, "a")));
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_TRIED_AGAIN, "why", why), 1);
+		world_free(world);
+	}
+}
+
+/* A node that can start none of them costs each member one attempt. */
+static void test_group_tries_next_node(void)
+{
+	for (unsigned bad = 2; bad <= 3; bad++) {
+		struct world *world = world_new(3);
+
+		start_with(world, "a", "together", "x");
+		start_with(world, "b", "together", "x");
+		world_fail_starts(world, bad, "no such file");
+		world_kill_node(world, 1);
+		world_settle(world, 100000);
+		CU_ASSERT(world_has(world, "a", 5 - bad) && world_has(world, "b", 5 - bad));
+		CU_ASSERT(world_events(world, 2, MSG_VM_NOT_STARTED) <= 2);
+		world_free(world);
+	}
+}
+
 static void test_contradiction(void)
 {
 	struct world *world = world_new(2);
@@ -287,4 +372,7 @@ UNIT_MAIN("clusterd/core/vm/affinity", { "valid", test_valid }, { "apart", test_
 	  { "together_with_bound", test_together_with_bound },
 	  { "contradiction", test_contradiction }, { "scopes", test_scopes },
 	  { "spread over rooms", test_spread_over_rooms }, { "apart by room", test_apart_by_room },
-	  { "at most", test_at_most })
+	  { "at most", test_at_most }, { "last try beside partner", test_last_try_beside_partner },
+	  { "last try beside rival", test_last_try_beside_rival },
+	  { "partner given up", test_partner_given_up },
+	  { "group tries next node", test_group_tries_next_node })

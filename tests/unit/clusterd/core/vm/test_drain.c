@@ -5,6 +5,7 @@
 
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
+#include "messages/judge.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "tests/trace/world.h"
@@ -952,6 +953,179 @@ static void test_paused_goes_quick(void)
 	world_free(world);
 }
 
+/* a and b are a group on n1, and a drain would take them to n2. */
+static struct world *world_with_pair(void)
+{
+	static const char *const names[] = { "a", "b" };
+	struct world *world = world_new(3);
+
+	world_add_vm(world, "a", 256);
+	world_add_vm(world, "b", 1024);
+	world_settle(world, 3000);
+	move(world, "b", 1);
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		world_set(world, names[i], "together", "x");
+		world_set(world, names[i], "prefer", "n2");
+		CU_ASSERT(world_has(world, names[i], 1));
+	}
+	world_story(world);
+	return world;
+}
+
+static bool pair_is_on(struct world *world, unsigned n)
+{
+	return world_has(world, "a", n) && world_has(world, "b", n);
+}
+
+static void tick_until_copied(struct world *world, const char *vm)
+{
+	uint64_t until_ms = world_now(world) + 60000;
+
+	while (world_vm(world, vm)->phase != WIRE__VM__PHASE__COPYING &&
+	       world_now(world) < until_ms)
+		world_tick(world);
+	CU_ASSERT_EQUAL(world_vm(world, vm)->phase, WIRE__VM__PHASE__COPYING);
+}
+
+static void let_time_pass(struct world *world, uint64_t ms)
+{
+	for (uint64_t until_ms = world_now(world) + ms; world_now(world) < until_ms;)
+		world_tick(world);
+}
+
+/* n2 refuses both, or only the first; also if they go side by side, and in a reboot. */
+static void test_group_tries_next_node(void)
+{
+	for (unsigned variant = 0; variant < 8; variant++) {
+		struct world *world = world_with_pair();
+
+		world_fail_arrivals(world, 2, true);
+		if (variant & 1)
+			world_fail_only(world, "a");
+		if (variant & 2)
+			world_set_cluster(world, "migration.parallel", "2");
+		world_copy_slowly(world, true);
+		drain_so(world, 1, 0, variant & 4);
+		let_time_pass(world, 40000);
+		world_copy_slowly(world, false);
+		world_settle(world, 60000);
+		CU_ASSERT(pair_is_on(world, 3));
+		CU_ASSERT_EQUAL(last_kind(world, "a"), WIRE__OPERATION__KIND__LIVE);
+		CU_ASSERT_EQUAL(last_kind(world, "b"), WIRE__OPERATION__KIND__LIVE);
+		CU_ASSERT_EQUAL(drain_op(world)->outcome, WIRE__OPERATION__OUTCOME__DONE);
+		world_free(world);
+	}
+}
+
+/* n2 is slow to drop what it has got of a. Meanwhile b is neither sent there, nor shut down. */
+static void test_group_waits_for_member(void)
+{
+	struct world *world = world_with_pair();
+
+	world_copy_slowly(world, true);
+	drain_so(world, 1, 0, true);
+	tick_until_copied(world, "a");
+	world_hang_libvirt(world, 2, true);
+	world_fail_arrivals(world, 2, true);
+	world_copy_slowly(world, false);
+	let_time_pass(world, 40000);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__ABORTING);
+	CU_ASSERT(world_has(world, "b", 1));
+	world_hang_libvirt(world, 2, false);
+	world_settle(world, 60000);
+	CU_ASSERT(pair_is_on(world, 3));
+	CU_ASSERT_EQUAL(last_kind(world, "b"), WIRE__OPERATION__KIND__LIVE);
+	world_free(world);
+}
+
+/* Once one member has arrived, the other has only that node, and all its tries for it. */
+static void test_group_second_fails(void)
+{
+	struct world *world = world_with_pair();
+
+	world_fail_arrivals(world, 2, true);
+	world_fail_only(world, "b");
+	drain(world, 1, 0);
+	let_time_pass(world, 5000);
+	CU_ASSERT(world_has(world, "a", 2) && world_has(world, "b", 1));
+	world_fail_arrivals(world, 2, false);
+	world_settle(world, 60000);
+	CU_ASSERT(pair_is_on(world, 2));
+	world_free(world);
+}
+
+static void test_group_in_vain(void)
+{
+	struct world *world = world_with_pair();
+
+	world_fail_moves(world, "the link is slow");
+	drain(world, 1, 0);
+	world_settle(world, 120000);
+	CU_ASSERT(pair_is_on(world, 1));
+	CU_ASSERT(drain_failed_with(world, "a could not be moved in 3 tries: the link is slow"));
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_TURN_FAILED, "why", MSG_JUDGE_STAYS_WITH,
+				     "vm=a", "why=the link is slow"),
+			3);
+	world_free(world);
+}
+
+/* The node is resumed while the first member is copied, or when it has just arrived. */
+static void test_group_resumed(void)
+{
+	for (int is_late = 0; is_late <= 1; is_late++) {
+		struct world *world = world_with_pair();
+
+		world_copy_slowly(world, true);
+		drain(world, 1, 0);
+		tick_until_copied(world, "a");
+		let_time_pass(world, 2000);
+		world_copy_slowly(world, !is_late);
+		while (is_late && world_vm(world, "a")->owner == 1)
+			world_tick(world);
+		resume(world, 1, false);
+		let_time_pass(world, 5000);
+		world_copy_slowly(world, false);
+		world_settle(world, 60000);
+		CU_ASSERT(pair_is_on(world, is_late ? 2 : 1));
+		world_free(world);
+	}
+}
+
+/* To cancel the failback of either member cancels that of the group. */
+static void test_group_cancelled(void)
+{
+	for (int second = 0; second <= 1; second++) {
+		struct world *world = world_with_pair();
+
+		drain(world, 1, 0);
+		world_settle(world, 30000);
+		world_copy_slowly(world, true);
+		resume(world, 1, true);
+		tick_until_copied(world, "a");
+		let_time_pass(world, 2000);
+		world_cancel(world, second ? "b" : "a");
+		let_time_pass(world, 5000);
+		world_copy_slowly(world, false);
+		world_settle(world, 60000);
+		CU_ASSERT(pair_is_on(world, 2));
+		world_free(world);
+	}
+}
+
+/* By size alone, c would go between the two. */
+static void test_group_is_one_turn(void)
+{
+	struct world *world = world_with_pair();
+
+	world_add_vm(world, "c", 512);
+	world_settle(world, 3000);
+	move(world, "c", 1);
+	drain(world, 1, 0);
+	tick_until_copied(world, "b");
+	CU_ASSERT(world_has(world, "c", 1));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_stays },
 	  { "own_ways", test_own_ways }, { "stop_without_place", test_stop_without_place },
 	  { "stop_without_device", test_stop_without_device },
@@ -985,4 +1159,10 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "no_turn_to_quick", test_no_turn_to_quick }, { "saved_returns", test_saved_returns },
 	  { "lost_is_no_success", test_lost_is_no_success },
 	  { "ended_on_the_way", test_ended_on_the_way },
-	  { "paused_goes_quick", test_paused_goes_quick })
+	  { "paused_goes_quick", test_paused_goes_quick },
+	  { "group_tries_next_node", test_group_tries_next_node },
+	  { "group_waits_for_member", test_group_waits_for_member },
+	  { "group_second_fails", test_group_second_fails },
+	  { "group_in_vain", test_group_in_vain }, { "group_resumed", test_group_resumed },
+	  { "group_cancelled", test_group_cancelled },
+	  { "group_is_one_turn", test_group_is_one_turn })
