@@ -15,6 +15,7 @@
 #include "base/cleanup.h"
 #include "join/driver/files.h"
 #include "process/clock.h"
+#include "wire/key_search.h"
 #include "wire/limits.h"
 #include "wire/utf8.h"
 
@@ -25,9 +26,6 @@ enum {
 	HUNG_S = 120, /* the daemon starts another agent then */
 	/* The two ends of a migration read their certificates at different moments. */
 	MIGRATION_MS = 30000,
-	/* Without a quorum for so long, a node tries Corosync's keys in turns of that length. */
-	SEARCH_MS = 15000,
-	LONG_TURN_MS = 120000,
 };
 
 struct agent {
@@ -70,19 +68,16 @@ static uint64_t read_members(const json_t *view, const json_t **ret_self)
 
 /* ---------------------------------------------------------------- Corosync's key */
 
-/*
- * Two of three turns are the new key's. The turns get longer after a while, for nodes whose clocks
- * differ by more than a short one.
- */
+/* The search begins after one turn without a quorum. Two of three turns are the new key's. */
 static const char *key_to_try(const struct agent *agent)
 {
 	uint64_t lost_ms = clock_ms() - agent->current_ms;
-	uint64_t turn_ms = lost_ms < 2 * (uint64_t)LONG_TURN_MS ? SEARCH_MS : LONG_TURN_MS;
+	uint64_t turn = clock_wall_ms() / key_search_turn_ms(lost_ms);
 
 	if (field_number(agent->work.stage, "begun") >= STEP(RING) ||
 	    (steps_stage_fits(&agent->work) && agent->step >= STEP(RING)))
 		return "new";
-	return lost_ms > SEARCH_MS && clock_wall_ms() / turn_ms % 3 ? "new" : "old";
+	return lost_ms > KEY_SEARCH_TURN_MS && turn % KEY_SEARCH_TURNS ? "new" : "old";
 }
 
 static void tend_ring(struct agent *agent)

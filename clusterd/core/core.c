@@ -287,6 +287,17 @@ static bool may_wait_again(struct core *core)
 	return core->now_ms < core->rejoin_ms + REJOIN_SUM_MS;
 }
 
+/* A node that was not seen yet counts as away since this daemon began. */
+static void note_away(struct core *core)
+{
+	uint64_t in_touch = core->standing.open ? core->standing.ring : 0;
+	uint64_t gone = core->away_ms[core->node] ? core->in_touch & ~in_touch : UINT64_MAX;
+
+	for (; gone; gone &= gone - 1)
+		core->away_ms[__builtin_ctzll(gone) + 1] = core->now_ms;
+	core->in_touch = in_touch;
+}
+
 /*
  * A cluster that comes together, after a cold start or a partition without any majority, does so
  * one by one. Nodes that are not here yet get time; of an ordinary failure, with an epoch that
@@ -296,6 +307,7 @@ static void note_epoch(struct core *core)
 {
 	bool first = core->grace_ms == 0;
 
+	note_away(core);
 	if (!core->standing.open) {
 		if (!core->closed_ms)
 			core->closed_ms = core->now_ms;
@@ -312,6 +324,7 @@ static void note_epoch(struct core *core)
 		 */
 		core->seen_ring = may_wait_again(core) ? 0 : ~core->seen_ring;
 		core->grace_ms = core->now_ms + REJOIN_GRACE_MS;
+		core->reopened_ms = core->now_ms;
 	}
 	core->closed_ms = 0;
 	core->scattered = false;

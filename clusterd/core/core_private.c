@@ -2,11 +2,14 @@
 #include "clusterd/core/core_private.h"
 
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
 #include "wire/command.h"
+#include "wire/key_search.h"
 #include "wire/message.h"
 
 void core_sign(const struct core *core, Wire__Command *command)
@@ -111,6 +114,18 @@ bool core_is_disarmed(const struct core *core, struct update *update)
 	if (left_ms)
 		update_wake(update, core->now_ms + left_ms);
 	return left_ms != 0;
+}
+
+uint64_t core_key_search_until_ms(const struct core *core, uint32_t node, uint64_t from_ms)
+{
+	uint64_t away_ms = core->away_ms[node];
+	const uint64_t times[] = { away_ms, core->reopened_ms, core->two_node.armed_ms };
+
+	if (!rekey_may_hide(core->state, node))
+		return 0;
+	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
+		from_ms = times[i] > from_ms ? times[i] : from_ms;
+	return from_ms + key_search_within_ms(from_ms - away_ms);
 }
 
 bool core_is_ready(const struct core *core, uint32_t node)

@@ -74,6 +74,9 @@ struct core {
 	uint64_t overdue_nodes;		/* were awaited in vain, and have not been READY since */
 	uint64_t closed_ms;		/* since when no epoch is open here; 0 = one is */
 	uint64_t rejoin_ms;		/* when they got that anew, after a while; 0 = never */
+	uint64_t reopened_ms;		/* when an epoch opened last after such a while */
+	uint64_t in_touch;		/* nodes in the ring, while an epoch is open here */
+	uint64_t away_ms[65];		/* by node: since when it is not among those */
 	bool scattered;			/* and no majority was in the ring meanwhile */
 	bool left;
 	char outside[500]; /* why this node is none of the cluster's; "": it is */
@@ -143,6 +146,11 @@ uint64_t core_clock_ms(const struct core *core);
  */
 uint64_t core_disarmed_ms(const struct core *core);
 bool core_is_disarmed(const struct core *core, struct update *update);
+/*
+ * The time until which a missing node may still be looking for Corosync's key, if it could be
+ * fenced from from_ms on without a rekey. 0: no rekey hides it.
+ */
+uint64_t core_key_search_until_ms(const struct core *core, uint32_t node, uint64_t from_ms);
 bool core_is_ready(const struct core *core, uint32_t node);
 /* The epoch has just opened, and more members are about to be READY. The end wakes the core. */
 bool core_awaits_members(const struct core *core);

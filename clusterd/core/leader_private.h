@@ -171,6 +171,8 @@ uint64_t leader_delay_ms(const uint64_t *delays, size_t n, unsigned attempts);
  * (clusterd/core/fencing/isolation.h).
  */
 bool leader_is_spared(struct core *core, const Wire__Node *node, struct update *update);
+/* It may only have the other key of a rekey: its device is asked, and no more than that. */
+bool leader_awaits_key(struct core *core, const Wire__Node *node, struct update *update);
 /* Proof of its death, if it is lost with VMs or a look waits for it. */
 void leader_fence(struct core *core, const Wire__Node *node, struct watched_node *watched,
 		  struct update *update);

@@ -18,6 +18,7 @@ noinst_LIBRARIES += %D%/libwire.a
 	%D%/json_text.c \
 	%D%/json_text.h \
 	%D%/limits.c \
+	%D%/key_search.h \
 	%D%/limits.h \
 	%D%/deadline.h \
 	%D%/message.c \

@@ -20,6 +20,7 @@
 #include "clusterd/core/state/record_messages.h"
 #include "clusterd/core/volume/stranded.h"
 #include "messages/fence.h"
+#include "messages/keys.h"
 #include "messages/survive.h"
 #include "wire/limits.h"
 #include "wire/utf8.h"
@@ -57,6 +58,17 @@ bool leader_is_spared(struct core *core, const Wire__Node *node, struct update *
 	if (left_ms)
 		update_wake(update, core->now_ms + left_ms);
 	return left_ms != 0;
+}
+
+bool leader_awaits_key(struct core *core, const Wire__Node *node, struct update *update)
+{
+	uint64_t from_ms =
+		core->leader->nodes[node->id].since_ms + isolation_grace_ms(core->state, node);
+
+	return incident_answer(core->state, (uint32_t)node->id) !=
+		       WIRE__INCIDENT__ANSWER__APPROVED &&
+	       !leader_lasted(core, core_key_search_until_ms(core, (uint32_t)node->id, from_ms), 0,
+			      update);
 }
 
 static bool being_fenced(const struct core *core, uint32_t node, const Wire__Operation **ret_op)
@@ -243,6 +255,16 @@ static void note_disarmed(struct core *core, const Wire__Node *node, struct watc
 	note_held_back(core, node, watched, why, update);
 }
 
+static void note_rekey(struct core *core, const Wire__Node *node, struct watched_node *watched,
+		       struct update *update)
+{
+	_cleanup_(buf_free) struct buf why = { 0 }, answer = { 0 };
+
+	say_answer(core, node, true, &answer);
+	buf_printf(&why, MSG_KEYS_FENCE_HELD, buf_str(&answer));
+	note_held_back(core, node, watched, buf_str(&why), update);
+}
+
 /* The node's own device may be that of the node in a power test. */
 static void note_tried(struct core *core, const Wire__Node *node, struct watched_node *watched,
 		       const Wire__Node *tried, struct update *update)
@@ -306,6 +328,10 @@ static bool may_power_off(struct core *core, const Wire__Node *node, struct watc
 	}
 	if (half_is_lost(core->state, core->standing.ring)) {
 		note_half(core, node, watched, update);
+		return false;
+	}
+	if (leader_awaits_key(core, node, update)) {
+		note_rekey(core, node, watched, update);
 		return false;
 	}
 	if (fence_budget_left(&budget))

@@ -330,10 +330,20 @@ static void take_device_answer(struct core *core, struct update *update)
 	drop_call(two_node, update);
 }
 
+/* The wait for a key counts from the first shot, so that the two keep their distance in time. */
+static uint64_t power_spared_until_ms(const struct core *core)
+{
+	uint64_t search_ms =
+		core_key_search_until_ms(core, core->two_node.other, first_shot_ms(core));
+	uint64_t until_ms = spared_until_ms(core);
+
+	return search_ms > core->now_ms && search_ms > until_ms ? search_ms : until_ms;
+}
+
 static void begin_call(struct core *core, struct update *update)
 {
 	struct two_node_fence *two_node = &core->two_node;
-	uint64_t spared_ms = spared_until_ms(core), begin_ms = first_shot_ms(core);
+	uint64_t spared_ms = power_spared_until_ms(core), begin_ms = first_shot_ms(core);
 	bool is_spared = spared_ms || who_is_tried(core) || two_node->hit;
 	const Wire__Fence *wrong, *fence;
 

@@ -30,6 +30,7 @@
  * A node that was stopped cleanly is not powered off while its freeze lasts (node.freeze_s).
  * Neither is one that was not seen since this daemon began, before node.join_grace_s is over: it
  * may be booting. Until then the device is only asked. Off is off, with an order or without one.
+ * The same holds while the other may be looking for the key of a rekey (keys/rekey.h).
  *
  * The device is also only asked while a power test is to switch off a node that is here: if cables
  * are swapped, the test has hit the other, whose device would hit that node (power_test.h).

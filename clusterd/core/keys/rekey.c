@@ -21,6 +21,12 @@ bool rekey_holds_corosync(const struct state *state)
 	return rekey_is_running(state) && rekey_of(state)->step >= REKEY_STEP(USE);
 }
 
+bool rekey_may_hide(const struct state *state, uint64_t node)
+{
+	return rekey_is_running(state) && rekey_of(state)->step >= REKEY_STEP(RESEAL) &&
+	       rekey_member(rekey_of(state), node);
+}
+
 Wire__Rekey__Member *rekey_member(const Wire__Rekey *rekey, uint64_t node)
 {
 	for (size_t i = 0; i < rekey->n_members; i++)

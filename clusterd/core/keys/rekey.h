@@ -20,6 +20,9 @@ bool rekey_is_running(const struct state *state);
 /* Whether nodes may have different key files for Corosync, which a reload would put in force. */
 bool rekey_holds_corosync(const struct state *state);
 
+/* Whether that node may be well, and be missing only because it has Corosync's other key. */
+bool rekey_may_hide(const struct state *state, uint64_t node);
+
 /* NULL: that node takes no part. */
 Wire__Rekey__Member *rekey_member(const Wire__Rekey *rekey, uint64_t node);
 /* A node that is up, and has no part in the running rekey; NULL: there is none. */

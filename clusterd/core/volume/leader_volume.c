@@ -156,9 +156,14 @@ static void spare_lost_nodes(const struct core *core, struct volume_node *nodes,
 	}
 }
 
+static bool awaits_key(struct core *core, const Wire__Node *node, struct update *update)
+{
+	return node->state == WIRE__NODE__STATE__LOST && leader_awaits_key(core, node, update);
+}
+
 /*
- * Nor is a node that may only be isolated, during its grace; nor one that is back in the ring, and
- * will report or become daemon-down.
+ * Nor is a node that may only be isolated or have another key, during its grace; nor one that is
+ * back in the ring, and will report or become daemon-down.
  */
 static void spare_isolated(struct core *core, struct volume_node *nodes, size_t n,
 			   struct update *update)
@@ -166,7 +171,8 @@ static void spare_isolated(struct core *core, struct volume_node *nodes, size_t 
 	for (size_t i = 0; i < n; i++)
 		if (nodes[i].lost &&
 		    (core_in_ring(core, nodes[i].id) ||
-		     leader_is_spared(core, state_node(core->state, nodes[i].id), update)))
+		     leader_is_spared(core, state_node(core->state, nodes[i].id), update) ||
+		     awaits_key(core, state_node(core->state, nodes[i].id), update)))
 			nodes[i].lost = false;
 }
 
