@@ -109,6 +109,7 @@ static const struct limit limits[] = {
 	{ "Essence", "nvram_template", WIRE_PATH_MAX, 0, false },
 	{ "NodeFacts", "machines", WIRE_SET_MAX, 0, false },
 	{ NULL, "cpu_features", WIRE_SET_MAX, 0, false },
+	{ NULL, "cpu_unlisted", WIRE_SET_MAX, 0, false },
 	{ NULL, "cpu_basic", WIRE_SET_MAX, 0, false },
 	{ NULL, "cpu_models", WIRE_SET_MAX, 0, false },
 	{ NULL, "cpu_known", WIRE_SET_MAX, 0, false },

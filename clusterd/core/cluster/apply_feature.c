@@ -8,6 +8,7 @@
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/cpu_compat.h"
 #include "domain/tuning.h"
 #include "messages/cluster.h"
 #include "wire/limits.h"
@@ -116,6 +117,26 @@ static void learn_tuning(struct apply *apply)
 	}
 }
 
+/* Guests and snapshots from before are compared with the processors that the nodes have today. */
+static void learn_processors(struct apply *apply)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *stored = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		bool has_changed;
+		Wire__Vm *vm;
+
+		if (!stored->needs && !stored->n_snapshots)
+			continue;
+		vm = record_copy(&stored->base);
+		has_changed = cpu_compare_needs(apply->state, vm, vm->needs);
+		for (size_t k = 0; k < vm->n_snapshots; k++)
+			has_changed |= cpu_compare_needs(apply->state, vm, vm->snapshots[k]->needs);
+		if (has_changed && protobuf_c_message_get_packed_size(&vm->base) <= WIRE_RECORD_MAX)
+			apply_put(apply, vm);
+		record_free(vm);
+	}
+}
+
 void apply_feature_raise(struct apply *apply)
 {
 	const Wire__FeatureRaise *raise = apply->command->feature_raise;
@@ -141,5 +162,7 @@ void apply_feature_raise(struct apply *apply)
 	tell_left_behind(apply, raise);
 	if (level < FEATURE_TUNING && apply_has(apply, FEATURE_TUNING))
 		learn_tuning(apply);
+	if (level < FEATURE_CPU_REMEMBERED && apply_has(apply, FEATURE_CPU_REMEMBERED))
+		learn_processors(apply);
 	apply_backups_halted(apply);
 }

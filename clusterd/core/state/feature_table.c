@@ -206,6 +206,8 @@ static const struct feature_field fields[] = {
 	{ &wire__operation__descriptor, 603, FEATURE_HALF_DEAD },
 	{ &wire__fence_test__descriptor, 603, FEATURE_HALF_DEAD },
 	{ &wire__fence_test__descriptor, 604, FEATURE_HALF_DEAD },
+	{ &wire__needs__descriptor, 630, FEATURE_CPU_REMEMBERED },
+	{ &wire__needs__descriptor, 631, FEATURE_CPU_REMEMBERED },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

@@ -15,6 +15,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/apply_template.h"
+#include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/disk_move/disk_move.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/identity.h"
@@ -633,6 +634,8 @@ void apply_vm_needs(struct apply *apply)
 	if (vm->phase != WIRE__VM__PHASE__OFF)
 		record_message((ProtobufCMessage **)&vm->needs,
 			       needs->needs ? &needs->needs->base : NULL);
+	if (apply_has(apply, FEATURE_CPU_REMEMBERED))
+		cpu_compare_needs(apply->state, vm, vm->needs);
 	apply_vm_close(apply, vm);
 }
 

@@ -10,6 +10,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "messages/vm.h"
+#include "messages/way_on.h"
 #include "migrate/machine_type.h"
 #include "wire/message.h"
 
@@ -317,21 +318,42 @@ const char *cpu_tied(const Wire__Vm *vm, char *room, size_t size)
 /* Which setting would let it go there after its next start. */
 static const char *suggest_cpu_setting(const Wire__Vm *vm)
 {
+	if (vm->phase == WIRE__VM__PHASE__SAVED)
+		return MSG_VM_CPU_NOT_FOR_SAVED;
 	return cpu_mode_of(vm) == CPU_CLUSTER ? MSG_VM_CPU_AFTER_RESTART : MSG_VM_CPU_AFTER_SETTING;
 }
 
+/* The guest's features that the VM's node does not report now, for free(); NULL: unknown. */
+static char *unlisted_now(const struct state *state, const Wire__Vm *vm, const Wire__Needs *needs)
+{
+	const Wire__Node *from = state_node(state, vm->owner ? vm->owner : vm->last_node);
+
+	return from && is_told_of(from, vm)
+		       ? cpu_set_minus(needs->cpu_features, from->facts->cpu_features)
+		       : NULL;
+}
+
+bool cpu_compare_needs(const struct state *state, const Wire__Vm *vm, Wire__Needs *needs)
+{
+	_cleanup_(freep) char *unlisted = needs ? unlisted_now(state, vm, needs) : NULL;
+
+	if (!unlisted)
+		return false;
+	wire_set(&needs->cpu_unlisted, unlisted);
+	needs->cpu_compared = true;
+	return true;
+}
+
 /*
- * Features that the VM's own node does not report either come by a way that these sets do not know;
+ * Features that the VM's own node did not report either come by a way that these sets do not know;
  * libvirt checks them at the migration. For free().
  */
 static char *missing_features(const struct state *state, const Wire__Vm *vm,
 			      const Wire__Needs *needs, const Wire__NodeFacts *facts)
 {
-	const Wire__Node *from = state_node(state, vm->owner ? vm->owner : vm->last_node);
-	_cleanup_(freep) char *told = from && is_told_of(from, vm)
-					      ? cpu_set_and(needs->cpu_features,
-							    from->facts->cpu_features)
-					      : mem_strdup(needs->cpu_features);
+	_cleanup_(freep) char *unlisted = needs->cpu_compared ? mem_strdup(needs->cpu_unlisted)
+							      : unlisted_now(state, vm, needs);
+	_cleanup_(freep) char *told = cpu_set_minus(needs->cpu_features, unlisted ?: "");
 	_cleanup_(freep) char *missing = cpu_set_minus(told, facts->cpu_features);
 	bool emulates = facts->kvm && feature_level(state) >= FEATURE_EMULATED;
 

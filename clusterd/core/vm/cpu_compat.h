@@ -56,6 +56,13 @@ char *cpu_to_gain(const struct state *state, const Wire__Vm *vm);
 void cpu_keep_facts(Wire__NodeFacts *facts, const Wire__NodeFacts *before);
 
 /*
+ * Notes in the needs of the VM, or of one of its snapshots, how they compare with its node today.
+ * An update may take features from that node, and the guest's memory needs them all the same.
+ * False: needs is NULL, or the node has not reported such a processor.
+ */
+bool cpu_compare_needs(const struct state *state, const Wire__Vm *vm, Wire__Needs *needs);
+
+/*
  * NULL, or why it cannot be started on the node, or cannot go on there as it runs or is saved: the
  * words after the node's name, in room.
  */

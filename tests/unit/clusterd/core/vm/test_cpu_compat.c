@@ -7,7 +7,11 @@
 
 #include "base/mem.h"
 #include "clusterd/core/placement/place.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "messages/vm.h"
+#include "messages/way_on.h"
+#include "tests/unit/apply_fixture.h"
 #include "tests/unit/said.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -342,8 +346,91 @@ static void test_kept(void)
 	CU_ASSERT(wire_equal(&back->base, &now.base));
 }
 
+static void report_features(struct fixture *fixture, const char *features)
+{
+	for (uint32_t node = 1; node <= 3; node++) {
+		Wire__Command command = WIRE__COMMAND__INIT;
+		Wire__NodeReport report = WIRE__NODE_REPORT__INIT;
+		Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
+
+		facts.agent_ok = true;
+		facts.kvm = strcmp(fixture_vm(fixture)->essence->virt_type, "kvm") == 0;
+		facts.cpu_vendor = (char *)"Intel";
+		facts.cpu_features = (char *)features;
+		report.facts = &facts;
+		report.kernel_boot_id = (char *)"first boot";
+		report.feature_max = FEATURE_CPU_REMEMBERED;
+		command.body_case = WIRE__COMMAND__BODY_NODE_REPORT;
+		command.node_report = &report;
+		CU_ASSERT_EQUAL(fixture_apply(fixture, node, 100 + node, &command), 0);
+	}
+}
+
+static void report_needs(struct fixture *fixture, const char *features)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmNeeds body = WIRE__VM_NEEDS__INIT;
+	Wire__Needs needs = WIRE__NEEDS__INIT;
+
+	needs.cpu_features = (char *)features;
+	body.vm = fixture_vm(fixture)->id;
+	body.generation = fixture_vm(fixture)->generation;
+	body.needs = &needs;
+	command.body_case = WIRE__COMMAND__BODY_VM_NEEDS;
+	command.vm_needs = &body;
+	CU_ASSERT_EQUAL(fixture_apply(fixture, 2, 102, &command), 0);
+}
+
+static void raise_level(struct fixture *fixture)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FeatureRaise raise = WIRE__FEATURE_RAISE__INIT;
+
+	raise.level = FEATURE_CPU_REMEMBERED;
+	command.body_case = WIRE__COMMAND__BODY_FEATURE_RAISE;
+	command.feature_raise = &raise;
+	CU_ASSERT_EQUAL(fixture_apply(fixture, 1, 101, &command), 0);
+}
+
+static const char *obstacle_on(const struct fixture *fixture, const Wire__Vm *vm, uint32_t node)
+{
+	static char room[CPU_WHY_SIZE];
+
+	return cpu_move_blocked(fixture->state, vm, state_node(fixture->state, node), room,
+				sizeof(room));
+}
+
+/* All nodes lose avx2 after the guest has seen it. None has ever listed hypervisor. */
+static void test_lost_feature(void)
+{
+	for (int is_older = 0; is_older <= 1; is_older++) {
+		struct fixture *fixture = fixture_new();
+		Wire__Vm saved;
+
+		report_features(fixture, "aes avx2");
+		if (!is_older)
+			raise_level(fixture);
+		report_needs(fixture, "aes avx2 hypervisor");
+		CU_ASSERT_EQUAL(fixture_vm(fixture)->needs->cpu_compared, !is_older);
+		raise_level(fixture);
+		saved = *fixture_vm(fixture);
+		CU_ASSERT_PTR_NULL(obstacle_on(fixture, &saved, 1));
+		report_features(fixture, "aes");
+		saved = *fixture_vm(fixture);
+		saved.phase = WIRE__VM__PHASE__SAVED;
+		for (uint32_t node = 1; node <= 3; node++) {
+			const char *why = obstacle_on(fixture, &saved, node);
+
+			CU_ASSERT(why && said_has(why, SAID(MSG_VM_NODE_LACKS_CPU_FEATURES,
+							    "features=avx2", "advice",
+							    MSG_VM_CPU_NOT_FOR_SAVED)));
+		}
+		fixture_free(fixture);
+	}
+}
+
 UNIT_MAIN("clusterd/core/vm/cpu_compat", { "kept", test_kept },
 	  { "machine", test_machine }, { "given", test_given },
 	  { "moves", test_moves }, { "tied", test_tied },
 	  { "addresses", test_addresses }, { "emulated", test_emulated }, { "gain", test_gain },
-	  { "starts", test_starts })
+	  { "starts", test_starts }, { "lost feature", test_lost_feature })
