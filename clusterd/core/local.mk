@@ -143,6 +143,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/fencing/apply_quarantine.c \
 	%D%/fencing/apply_self_fence.c \
 	%D%/fencing/disarm.h \
+	%D%/fencing/disarm_warning.c \
+	%D%/fencing/disarm_warning.h \
 	%D%/fencing/exec_fence.c \
 	%D%/fencing/exec_heartbeat.c \
 	%D%/fencing/exec_self_fence.c \

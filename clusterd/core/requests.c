@@ -8,6 +8,7 @@
 #include "clusterd/core/apply.h"
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/core_private.h"
+#include "clusterd/core/fencing/disarm_warning.h"
 #include "clusterd/core/placement/admission.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/needed_files.h"
@@ -464,6 +465,7 @@ static Wire__Verdict *request_predict(struct core *core, const Wire__Command *co
 	if (!*why && command->body_case == WIRE__COMMAND__BODY_SNAPSHOT_ASK)
 		revert_warn_of_place(core->state, &core->loads, core->standing.ready_nodes,
 				     command->snapshot_ask, why, sizeof(why));
+	disarm_warn(core->state, command, why, sizeof(why));
 	say_followers(core, command, why, sizeof(why));
 	say_emptied(core, command, why, sizeof(why));
 	say_tuning(core, command, why, sizeof(why));
@@ -480,6 +482,7 @@ static Wire__Verdict__Code request_admit(struct core *core, const Wire__Command 
 		return WIRE__VERDICT__CODE__NO_CAPACITY;
 	if (!*why)
 		say_way_back(core, command, why, size);
+	disarm_warn(core->state, command, why, size);
 	say_followers(core, command, why, size);
 	say_tuning(core, command, why, size);
 	pending->warning = *why ? mem_strdup(why) : NULL;

@@ -305,6 +305,47 @@ static void disarm(struct world *world, uint32_t for_s)
 	world_ask(world, 1, &command);
 }
 
+static const char *arm(struct world *world)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__ClusterArm body = WIRE__CLUSTER_ARM__INIT;
+
+	command.body_case = WIRE__COMMAND__BODY_CLUSTER_ARM;
+	command.cluster_arm = &body;
+	world_ask(world, 1, &command);
+	return world_verdict(world)->warning;
+}
+
+/* Only n3 has no fence device, and it dies while the cluster is disarmed. */
+static void test_disarm_warns(void)
+{
+	struct world *world = begin(3);
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FenceRemove body = WIRE__FENCE_REMOVE__INIT;
+	const char *vm = vm_on(world, 3);
+
+	disarm(world, 600);
+	CU_ASSERT_STRING_EQUAL(world_verdict(world)->warning, "");
+	body.name = (char *)"bmc-n3";
+	command.body_case = WIRE__COMMAND__BODY_FENCE_REMOVE;
+	command.fence_remove = &body;
+	world_ask(world, 1, &command);
+	CU_ASSERT_STRING_EQUAL(arm(world), "");
+	world_settle(world, 5000);
+	for (int is_again = 0; is_again <= 1; is_again++) {
+		disarm(world, 600);
+		CU_ASSERT(said_has(world_verdict(world)->warning,
+				   SAID(MSG_FENCE_DISARM_ENDS_LEASES, "nodes=n3")));
+		world_settle(world, 5000);
+	}
+	world_kill_node(world, 3);
+	world_settle(world, 10000);
+	CU_ASSERT(said_has(arm(world), SAID(MSG_FENCE_ARM_FREES_NONE, "nodes=n3", "name=n3")));
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(world_runs(world, vm), 0);
+	world_free(world);
+}
+
 /* A node that is cut off while the cluster is disarmed keeps its guests, also when that is over. */
 static void test_disarmed(void)
 {
@@ -489,4 +530,5 @@ UNIT_MAIN("clusterd/core/fencing/exec_self_fence", { "cut off", test_cut_off },
 	  { "a lost majority still kills", test_lost_majority_still_kills },
 	  { "removed", test_removed }, { "just enough", test_just_enough },
 	  { "no daemon", test_no_daemon }, { "off", test_off }, { "disarmed", test_disarmed },
+	  { "disarm warns", test_disarm_warns },
 	  { "force", test_force }, { "flapping", test_flapping }, { "brake", test_brake })
