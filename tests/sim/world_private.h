@@ -127,6 +127,7 @@ struct machine {
 	struct lease_state beats;		/* of its clusterd-beat; node 0: it has not begun */
 	Wire__BeatsOrder *ordered;	/* to that; NULL: nothing was, since the boot */
 	uint64_t beats_turn;
+	bool doomed;			/* its lease is over, and only a reset ends its guests */
 	struct buf beats_told;		/* by it, packed, … */
 	uint64_t beats_life;		/* … to that daemon */
 	uint64_t beats_us, steady_us;	/* its last turn; since when it has missed none */

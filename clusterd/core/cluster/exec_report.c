@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
@@ -76,6 +77,16 @@ static bool is_refused(const struct core *core, const Wire__Node *self)
 	return message_same(self->reason, why);
 }
 
+/*
+ * The report of a lost node ends its lease on record. A node that is about to be reset stays lost
+ * instead, so that its silence frees its VMs afterwards, whether it boots again or not.
+ */
+static bool keeps_lease_for_reset(const struct core *core, const Wire__Node *self)
+{
+	return exec_awaits_reset(core) && self->state != WIRE__NODE__STATE__UP &&
+	       self_fence_is_armed(self);
+}
+
 static void report_self(struct core *core, struct update *update)
 {
 	const Wire__Node *self = state_node(core->state, core->node);
@@ -88,7 +99,7 @@ static void report_self(struct core *core, struct update *update)
 		record_message((ProtobufCMessage **)&executor->facts->ring_timing,
 			       &executor->ring_timing.base);
 	if (!self || core->leave_ms || is_refused(core, self) ||
-	    facts_are_near(core, self, update))
+	    keeps_lease_for_reset(core, self) || facts_are_near(core, self, update))
 		return;
 	if (core_self(core) && strcmp(self->kernel_boot_id, core->kernel_boot_id) == 0 &&
 	    self->disk_id == core->disk_id && feature_known_by(self) == feature_table.max &&

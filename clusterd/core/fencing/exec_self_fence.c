@@ -436,7 +436,7 @@ static void tell_silence(struct core *core, const Wire__Node *node, struct updat
 	core_propose(core, &command, update);
 }
 
-/* All are reported at once: a whole rack may be cut off. */
+/* All are reported at once: a whole rack may be cut off. A node in the ring was not reset yet. */
 static void run_others(struct core *core, struct update *update)
 {
 	bool is_first = true;
@@ -444,7 +444,8 @@ static void run_others(struct core *core, struct update *update)
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
 
-		if (!is_awaited_here(core, node) || !is_silent(core, node))
+		if (!is_awaited_here(core, node) || !is_silent(core, node) ||
+		    core_in_ring(core, (uint32_t)node->id))
 			continue;
 		if (is_first && step_proposed_lately(core, update))
 			return;

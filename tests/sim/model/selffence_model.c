@@ -3,7 +3,8 @@
  * A model of clusterd-beat and clusterd-watchdog of each machine, around the real lease
  * (fence/lease.h). They outlive its daemon, and end with its power. Their heartbeats may be lost,
  * or come late. In half of the worlds there is a volume that carries heartbeats, too, when there is
- * no majority.
+ * no majority. In half of them, too, what a killed guest has written may arrive until its machine
+ * is reset. Such a guest counts as running until then.
  */
 #include "tests/sim/world_private.h"
 
@@ -82,6 +83,7 @@ static void tell(struct machine *machine)
 
 	state.session = beats->session;
 	state.over = beats->phase == BEATS_OVER;
+	state.doomed = machine->doomed;
 	state.present = lease_present(beats, machine_boot_ms(machine));
 	if (beats->phase == BEATS_HELD || state.over) {
 		state.lease_ms = (uint32_t)beats->lease_ms;
@@ -250,11 +252,40 @@ static void keep_session(struct machine *machine)
 	const Wire__BeatsOrder *order = machine->ordered;
 	struct lease_state *beats = &machine->beats;
 
-	if (order->session == beats->session)
+	if (order->session == beats->session || machine->doomed)
 		return;
 	lease_drop(beats);
 	if (order->session)
 		lease_begin(beats, order->session, order->voters, lease_length_ms(RING_MS));
+}
+
+static bool writes_late(const struct machine *machine)
+{
+	const Wire__BeatsOrder *order = machine->ordered;
+
+	for (size_t i = 0; (machine->world->config.seed & 2) && i < order->n_guests; i++)
+		if (host_runs(machine->host, order->guests[i]))
+			return true;
+	return false;
+}
+
+/* The reset comes as late as the proof allows (lease_silent_ms()). */
+static void end_guests(struct machine *machine)
+{
+	const Wire__BeatsOrder *order = machine->ordered;
+	struct world *world = machine->world;
+
+	if (machine->doomed)
+		return;
+	machine->doomed = writes_late(machine);
+	if (!machine->doomed) {
+		world->counts.ends +=
+			host_end_guests(machine->host, order->guests, order->n_guests);
+		return;
+	}
+	world->counts.ends++;
+	world_tell(world, "n%u is cut off, and its guests write until it is reset", machine->id);
+	world_due(world, DUE_WATCHDOG, machine->id, 2 * WATCHDOG_MS * 1000, machine->power_life, 0);
 }
 
 void beat_due(struct machine *machine, uint64_t life, uint64_t turn)
@@ -274,8 +305,7 @@ void beat_due(struct machine *machine, uint64_t life, uint64_t turn)
 	if (was_held && beats->phase == BEATS_OVER)
 		judge_end(machine);
 	if (beats->phase == BEATS_OVER)
-		machine->world->counts.ends +=
-			host_end_guests(machine->host, order->guests, order->n_guests);
+		end_guests(machine);
 	say(machine);
 	use_volume(machine);
 	for (size_t i = 0; i < order->n_suspects; i++)
@@ -295,6 +325,7 @@ void beat_power_off(struct machine *machine)
 	buf_reset(&machine->beats_told);
 	machine->beats = (struct lease_state){ 0 };
 	machine->beats_life = machine->beats_us = 0;
+	machine->doomed = false;
 }
 
 /* The watchdog is not fed meanwhile. */
@@ -307,7 +338,7 @@ void beat_suspended(struct machine *machine)
 
 void beat_watchdog_due(struct machine *machine, uint64_t life)
 {
-	bool is_fed = !machine->ordered || !machine->ordered->starve;
+	bool is_fed = (!machine->ordered || !machine->ordered->starve) && !machine->doomed;
 
 	if (!machine->power || life != machine->power_life ||
 	    (machine->world->now_us >= machine->suspended_us && is_fed))

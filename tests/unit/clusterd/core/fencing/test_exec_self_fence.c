@@ -117,6 +117,39 @@ static void test_late_writes(void)
 	world_free(world);
 }
 
+/*
+ * The node is back just before its reset, and does not come up again. No device answers, so only
+ * its lease can free its VM. That proves nothing while the machine is seen to be on.
+ */
+static void test_back_before_reset(void)
+{
+	for (int is_late = 0; is_late <= 1; is_late++) {
+		struct world *world = begin(3);
+		const char *vm = vm_on(world, 3);
+		uint64_t session = fence_of(world, 1, 3)->session;
+
+		world_write_late(world, 3);
+		world_split(world, 1 << 2);
+		world_settle(world, 8000);
+		/* It is ready as soon as the others, so it is still lost when it could report. */
+		world_sync_together(world);
+		world_split(world, 0);
+		world_settle(world, is_late ? 120000 : 1000);
+		CU_ASSERT(fence_of(world, 1, 3) && fence_of(world, 1, 3)->session == session);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PROVEN), 0);
+		CU_ASSERT_EQUAL(world_runs(world, vm), 0);
+		world->machines[3].writes_late = false;
+		world_kill_node(world, 3);
+		world_settle(world, 40000);
+		CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_PROVEN), 1);
+		CU_ASSERT(world_runs(world, vm));
+		world_start_node(world, 3);
+		world_settle(world, 20000);
+		CU_ASSERT(is_armed(world, 3));
+		world_free(world);
+	}
+}
+
 /* An upgrade leaves the old clusterd-beat running, which resets no node for a network disk. */
 static void test_old_beat(void)
 {
@@ -531,4 +564,5 @@ UNIT_MAIN("clusterd/core/fencing/exec_self_fence", { "cut off", test_cut_off },
 	  { "removed", test_removed }, { "just enough", test_just_enough },
 	  { "no daemon", test_no_daemon }, { "off", test_off }, { "disarmed", test_disarmed },
 	  { "disarm warns", test_disarm_warns },
+	  { "back before its reset", test_back_before_reset },
 	  { "force", test_force }, { "flapping", test_flapping }, { "brake", test_brake })
