@@ -349,6 +349,8 @@ static void share_tries(struct core *core, const struct drain *drain, const Wire
 		all.held |= !group[i]->unmanaged && !drain_leaves(drain->node, group[i]) &&
 			    !is_settled(drain, group[i]);
 	}
+	/* A machine that is about to go off must shut down what cannot leave, whoever is busy. */
+	all.held &= !drain->node->drain->shutdown || drain->stage != DRAIN_QUICK;
 	for (size_t i = 0; all.tried && !all.held && core->now_ms >= all.next_ms && i < n; i++)
 		all.barred |= ~open_nodes(core, drain, group[i]);
 	for (size_t i = 0; i < n; i++) {

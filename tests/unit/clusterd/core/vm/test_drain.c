@@ -1017,13 +1017,13 @@ static void test_group_tries_next_node(void)
 	}
 }
 
-/* n2 is slow to drop what it has got of a. Meanwhile b is neither sent there, nor shut down. */
-static void test_group_waits_for_member(void)
+/* n1 is to reboot, and n2 does not drop what it has got of a. */
+static struct world *world_with_busy_member(uint32_t for_s)
 {
 	struct world *world = world_with_pair();
 
 	world_copy_slowly(world, true);
-	drain_so(world, 1, 0, true);
+	drain_so(world, 1, for_s, true);
 	tick_until_copied(world, "a");
 	world_hang_libvirt(world, 2, true);
 	world_fail_arrivals(world, 2, true);
@@ -1031,6 +1031,23 @@ static void test_group_waits_for_member(void)
 	let_time_pass(world, 40000);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__ABORTING);
 	CU_ASSERT(world_has(world, "b", 1));
+	return world;
+}
+
+/* When the time is up, b must not be left to the power switch. */
+static void test_group_waits_until_deadline(void)
+{
+	struct world *world = world_with_busy_member(60);
+
+	let_time_pass(world, 40000);
+	CU_ASSERT_NOT_EQUAL(world_runs(world, "b"), 1);
+	world_free(world);
+}
+
+static void test_group_waits_for_member(void)
+{
+	struct world *world = world_with_busy_member(0);
+
 	world_hang_libvirt(world, 2, false);
 	world_settle(world, 60000);
 	CU_ASSERT(pair_is_on(world, 3));
@@ -1162,6 +1179,7 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "paused_goes_quick", test_paused_goes_quick },
 	  { "group_tries_next_node", test_group_tries_next_node },
 	  { "group_waits_for_member", test_group_waits_for_member },
+	  { "group_waits_until_deadline", test_group_waits_until_deadline },
 	  { "group_second_fails", test_group_second_fails },
 	  { "group_in_vain", test_group_in_vain }, { "group_resumed", test_group_resumed },
 	  { "group_cancelled", test_group_cancelled },
