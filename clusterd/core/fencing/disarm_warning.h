@@ -9,7 +9,7 @@
 
 #include "clusterd/core/state/state.h"
 
-/* Writes the warning if the command is one of the two, and there are such VMs. */
+/* Writes the warning if the command is one of the two, and a VM depends on a lease or device. */
 void disarm_warn(const struct state *state, const Wire__Command *command, char *ret_why,
 		 size_t size);
 

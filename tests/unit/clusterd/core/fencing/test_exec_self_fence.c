@@ -349,7 +349,7 @@ static const char *arm(struct world *world)
 	return world_verdict(world)->warning;
 }
 
-/* Only n3 has no fence device, and it dies while the cluster is disarmed. */
+/* n3 is lost while the cluster is disarmed: first with a fence device, and then without one. */
 static void test_disarm_warns(void)
 {
 	struct world *world = begin(3);
@@ -358,7 +358,14 @@ static void test_disarm_warns(void)
 	const char *vm = vm_on(world, 3);
 
 	disarm(world, 600);
-	CU_ASSERT_STRING_EQUAL(world_verdict(world)->warning, "");
+	CU_ASSERT(said_has(world_verdict(world)->warning,
+			   SAID(MSG_FENCE_DISARM_NEEDS_DEVICE, "nodes=n1, n2, n3")));
+	world_settle(world, 5000);
+	world_split(world, 1 << 2);
+	world_settle(world, 10000);
+	CU_ASSERT(said_has(arm(world), SAID(MSG_FENCE_ARM_NEEDS_DEVICE, "nodes=n3", "name=n3")));
+	world_split(world, 0);
+	world_settle(world, 10000);
 	body.name = (char *)"bmc-n3";
 	command.body_case = WIRE__COMMAND__BODY_FENCE_REMOVE;
 	command.fence_remove = &body;
