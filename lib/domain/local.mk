@@ -91,8 +91,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/key_value.h \
 	%D%/lifecycle.c \
 	%D%/lifecycle.h \
-	%D%/former.c \
-	%D%/former.h \
+	%D%/way_back.c \
+	%D%/way_back.h \
 	%D%/trial.c \
 	%D%/trial.h \
 	%D%/pinned_cpus.c \

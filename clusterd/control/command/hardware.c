@@ -8,8 +8,8 @@
 #include "base/mem.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/state/record.h"
-#include "domain/former.h"
 #include "domain/hardware.h"
+#include "domain/way_back.h"
 #include "messages/message.h"
 #include "messages/trial.h"
 #include "messages/vm.h"
@@ -169,7 +169,7 @@ static int return_to_former(struct hardware_change *changing)
 
 	if (domain_edit_read(xml, strlen(xml), &changing->hardware, why, sizeof(why)) < 0)
 		return REFUSE(changing->builder, "invalid", "%s", why);
-	domain_former_take_data(changing->hardware, present);
+	domain_way_back(changing->hardware, present);
 	changing->change->waits = changing->runs != NULL;
 	if (hardware_change_finish(changing) < 0)
 		return -EINVAL;

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "domain/definition.h"
-#include "domain/former.h"
+#include "domain/way_back.h"
 #include "tests/unit/unit.h"
 
 static struct hardware *read_with(const char *top, const char *devices)
@@ -125,7 +125,7 @@ static void test_way_back(void)
 		DISK("later", "raw", "vdb", "<boot order='1'/>"));
 	_cleanup_(buf_free) struct buf xml = { 0 };
 
-	domain_former_take_data(former, present);
+	domain_way_back(former, present);
 	domain_edit_write(former, &xml);
 	CU_ASSERT(has(&xml, "<name>new<") && has(&xml, "<memory>64<"));
 	CU_ASSERT(!has(&xml, "/base") && !has(&xml, "/removed") && !has(&xml, "<boot"));
@@ -142,7 +142,7 @@ static void test_way_back_of_boot_disk(void)
 	_cleanup_(domain_edit_freep) struct hardware *present =
 		read_with("", DISK("overlay", "qcow2", "sda", "<boot order='1'/>"));
 
-	domain_former_take_data(former, present);
+	domain_way_back(former, present);
 	CU_ASSERT(disk_has(former, "vda", "/overlay") && disk_has(former, "vda", "<boot"));
 	CU_ASSERT(!disk_has(former, "vda", "<transient"));
 }

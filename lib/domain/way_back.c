@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "domain/former.h"
+#include "domain/way_back.h"
 
 #include <string.h>
 
@@ -149,7 +149,7 @@ static void take_disks(struct hardware *former, const struct hardware *present)
 	free(pairs.items);
 }
 
-void domain_former_take_data(struct hardware *former, const struct hardware *present)
+void domain_way_back(struct hardware *former, const struct hardware *present)
 {
 	static const char *const parts[] = { "name", "title", "description", "genid" };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef DOMAIN_FORMER_H
-#define DOMAIN_FORMER_H
+#ifndef DOMAIN_WAY_BACK_H
+#define DOMAIN_WAY_BACK_H
 
 /* The way back from a definition to the hardware of an earlier one. */
 
@@ -12,6 +12,6 @@
  * that both have keeps its earlier bus and address, because those belong to the hardware. So do
  * the variables of UEFI, which have to fit the firmware.
  */
-void domain_former_take_data(struct hardware *former, const struct hardware *present);
+void domain_way_back(struct hardware *former, const struct hardware *present);
 
 #endif
