@@ -438,7 +438,7 @@ static bool fetch_images(struct restore *restore, struct ctl_error *ret_error)
 
 	job_begin(ctl, restore->import.name ?: restore->found.name);
 	if (!restore->remote->fetch(restore->remote, ctl, ret_error) ||
-	    !find_point(ctl, &query, &other, ret_error))
+	    !find_point(ctl, &query, READER_OUTRANKS, &other, ret_error))
 		return false;
 	if (!has_files_of(other.point, restore->found.point))
 		return CTL_REFUSE(ret_error, "stale", "%s has changed while it was fetched: repeat "
