@@ -385,7 +385,7 @@ static void end_with_last_words(struct loop *loop, const char *why)
 	Wire__DiskFailure failure = WIRE__DISK_FAILURE__INIT;
 	Wire__Command command = WIRE__COMMAND__INIT;
 	_cleanup_(freep) char *line = mem_strndup(why, WIRE_STRING_MAX);
-	char *advice = strrchr(line, ':');
+	char *advice = strstr(line, "): ");
 
 	if (!loop->core || feature_level(core_state(loop->core)) < FEATURE_HALF_DEAD) {
 		loop_end(loop, LOOP_EXIT_STORE);
@@ -393,7 +393,7 @@ static void end_with_last_words(struct loop *loop, const char *why)
 	}
 	/* They give their own advice. */
 	if (advice)
-		*advice = '\0';
+		advice[1] = '\0';
 	wire_text_repair(line);
 	wire_text_line(line);
 	failure.why = line;

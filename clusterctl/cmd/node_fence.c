@@ -53,9 +53,7 @@ static bool name_victims(struct ctl *ctl, const json_t *node, struct ctl_error *
 int cmd_node_fence(struct ctl *ctl, const struct cli_call *call)
 {
 	const char *name = cli_word(call, 0);
-	const struct change change = { .name = name,
-				       .done = "%s has left the cluster: clusterctl incident show "
-					       "follows the failover" };
+	const struct change change = { .name = name, .done = "%s has left the cluster" };
 	_cleanup_(freep) char *question = mem_printf("Power off %s?", name);
 	struct ctl_error error = { 0 };
 	json_auto_t *node = NULL;

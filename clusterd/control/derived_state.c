@@ -18,6 +18,7 @@
 #include "clusterd/core/leader.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/forgotten.h"
@@ -632,15 +633,26 @@ void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *
 		snprintf(ret_why, size, MSG_VM_BEING_SOUGHT);
 }
 
+const char *derived_or_fence(const struct state *state, const Wire__Node *node, char *room,
+			     size_t size)
+{
+	if (feature_level(state) < FEATURE_HALF_DEAD)
+		return "";
+	snprintf(room, size, MSG_HALF_OR_FENCE, node->name);
+	return room;
+}
+
 bool derived_vm_doubt(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		      size_t size)
 {
 	const Wire__Node *owner =
 		derived_vm_at_rest(vm) ? NULL : state_node(source->state, vm->owner);
+	char room[JUDGE_WHY_SIZE / 4];
 
 	ret_why[0] = '\0';
 	if (owner && derived_node_here(source, owner) && owner->facts && !owner->facts->agent_ok)
-		snprintf(ret_why, size, MSG_HALF_UNSEEN, owner->name, owner->name, owner->name);
+		snprintf(ret_why, size, MSG_HALF_UNSEEN, owner->name, owner->name,
+			 derived_or_fence(source->state, owner, room, sizeof(room)));
 	return ret_why[0];
 }
 

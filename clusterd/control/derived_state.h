@@ -120,6 +120,9 @@ const char *derived_vm_last_known(const struct view_source *source, const Wire__
  */
 void derived_vm_why(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		    size_t size);
+/* The end of an advice for a half-dead node; "" below the feature level of node fence. */
+const char *derived_or_fence(const struct state *state, const Wire__Node *node, char *room,
+			     size_t size);
 /* Why its state is only the last one known, although its node is up; false: it is current. */
 bool derived_vm_doubt(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
 		      size_t size);

@@ -714,12 +714,15 @@ enum protection protect_judge_restart(const struct view_source *source, const Wi
 static bool is_looked_after(const struct view_source *source, const Wire__Vm *vm,
 			    const Wire__Node *owner, char *ret_why, size_t size)
 {
+	char room[JUDGE_WHY_SIZE / 4];
+
 	if (owner->state != WIRE__NODE__STATE__DAEMON_DOWN)
 		return !derived_vm_doubt(source, vm, ret_why, size);
 	if (owner->disk_failure[0])
 		snprintf(ret_why, size, MSG_HALF_VM_DISK_FAILED, owner->name, owner->name);
 	else
-		snprintf(ret_why, size, MSG_HALF_NO_DAEMON, owner->name, owner->name);
+		snprintf(ret_why, size, MSG_HALF_NO_DAEMON, owner->name, owner->name,
+			 derived_or_fence(source->state, owner, room, sizeof(room)));
 	return false;
 }
 

@@ -179,6 +179,7 @@ struct fence_task {
 	uint64_t said_ms, said_epoch;
 	uint64_t ring;			/* its nodes when the device was asked */
 	uint64_t members;		/* of the last open epoch */
+	uint64_t restless;		/* a member whose daemon may come and go meanwhile */
 	uint64_t closed_ms;		/* since when this node may not act; 0: it may */
 	uint64_t probe_ms, probe_epoch;	/* an entry that goes around before "off" is believed, … */
 	uint64_t probed_epoch;		/* … and has done so; 0 = not yet */

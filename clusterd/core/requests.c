@@ -22,6 +22,7 @@
 #include "clusterd/core/volume/stale_image.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
+#include "messages/half_dead.h"
 #include "messages/spec.h"
 #include "messages/stuck.h"
 #include "messages/way_on.h"
@@ -176,6 +177,11 @@ static Wire__Verdict__Code prepare_test(struct core *core, Wire__FenceTest *test
 	const Wire__Fence *fence = state_fence_named(core->state, test->name);
 	uint32_t node = test->node || !fence ? test->node : fence->targets[0]->node;
 
+	/* The record of a node that has left does not say whether it is still in the ring. */
+	if (test->off && state_node(core->state, node) && !core_in_ring(core, node)) {
+		snprintf(why, size, MSG_ORDERED_NOT_THERE, node_name(core->state, node));
+		return WIRE__VERDICT__CODE__WRONG_STATE;
+	}
 	/* The node that was named may have gone since. */
 	if (test->executor != node && state_node(core->state, test->executor) &&
 	    core_is_ready(core, test->executor))
@@ -184,7 +190,7 @@ static Wire__Verdict__Code prepare_test(struct core *core, Wire__FenceTest *test
 	for (uint32_t id = 1; test->executor == node && id <= 64; id++)
 		if (id != node && core_is_ready(core, id) && state_node(core->state, id))
 			test->executor = id;
-	if (test->executor != node || test->on)
+	if (test->executor != node || test->on || test->off)
 		return WIRE__VERDICT__CODE__OK;
 	snprintf(why, size, MSG_REQUEST_TEST_NO_OTHER, test->name, node_name(core->state, node));
 	return WIRE__VERDICT__CODE__NOT_READY;

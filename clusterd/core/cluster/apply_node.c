@@ -354,7 +354,9 @@ void apply_node_freeze(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_CLUSTERD_OLDER);
 		return;
 	}
-	node->freeze_ms = apply->command->node_freeze->freeze_ms;
+	/* A node that is being powered off is not expected back. */
+	node->freeze_ms =
+		apply_ordered_off_runs(apply, node) ? 1 : apply->command->node_freeze->freeze_ms;
 	if (node->rehearsal)
 		node->rehearsal->left = true;
 	/* Corosync may be stopped next: that is to end no guests. */

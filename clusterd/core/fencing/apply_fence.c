@@ -375,6 +375,7 @@ static void proof_of_death(struct apply *apply, const Wire__Node *record,
 	uint32_t id = (uint32_t)record->id;
 	Wire__Node *node = record_copy(&record->base);
 
+	apply_ordered_off_gone(apply, node);
 	node->state = WIRE__NODE__STATE__OFF;
 	node->since_ms = apply->command->time_ms;
 	node->incarnation++;

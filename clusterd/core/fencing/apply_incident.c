@@ -167,6 +167,7 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 	Wire__Incident *incident;
 
 	apply_ordered_off_gone(apply, node);
+	apply_ordered_off_other_lost(apply, node);
 	/*
 	 * A power test wants the node to be away (power_test.h). Or it was seen in the ring for a
 	 * moment, and did not speak: that is still the same incident.

@@ -8,13 +8,16 @@
 #include "messages/fence.h"
 #include "messages/half_dead.h"
 
+/* So long after an order, the loss of another node may be the work of its device. */
+enum { SUSPECT_MS = 120000 };
+
 static bool may_be_in_ring(const Wire__Node *node)
 {
 	return node->state == WIRE__NODE__STATE__UP || node->state == WIRE__NODE__STATE__LEFT ||
 	       node->state == WIRE__NODE__STATE__DAEMON_DOWN;
 }
 
-/* The proposer, if it can. 0: no node can. */
+/* The node that the proposer has chosen, if it has the device's key. 0: no node can. */
 static uint32_t choose_caller(const struct apply *apply, const Wire__Fence *fence, uint32_t target)
 {
 	uint32_t chosen = 0;
@@ -24,7 +27,7 @@ static uint32_t choose_caller(const struct apply *apply, const Wire__Fence *fenc
 
 		if (node->id != target && node->state == WIRE__NODE__STATE__UP &&
 		    !(fence->secret.len && node->facts && node->facts->no_key) &&
-		    (!chosen || node->id == apply->command->node))
+		    (!chosen || node->id == apply->command->fence_test->executor))
 			chosen = (uint32_t)node->id;
 	}
 	return chosen;
@@ -119,6 +122,31 @@ void apply_ordered_off_gone(struct apply *apply, const Wire__Node *node)
 
 		if (op->ordered && op->node == node->id)
 			apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__DONE,
-				     MSG_FENCE_LEFT_RING);
+				     MSG_ORDERED_DONE, node->name);
+	}
+}
+
+bool apply_ordered_off_runs(const struct apply *apply, const Wire__Node *node)
+{
+	for (size_t i = 0; i < state_running_count(apply->state); i++) {
+		const Wire__Operation *op = state_running_at(apply->state, i);
+
+		if (op->ordered && op->node == node->id)
+			return true;
+	}
+	return false;
+}
+
+/* The order may have failed already, because that loss has cut off its call or its executor. */
+void apply_ordered_off_other_lost(struct apply *apply, const Wire__Node *lost)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_OPERATION); i++) {
+		const Wire__Operation *op = state_at(apply->state, WIRE__TABLE__TABLE_OPERATION, i);
+		const Wire__Node *target = op->ordered ? state_node(apply->state, op->node) : NULL;
+
+		if (target && target->id != lost->id && may_be_in_ring(target) &&
+		    target->incarnation == op->incarnation &&
+		    apply->clock_ms < op->clock_ms + SUSPECT_MS)
+			apply_fence_elsewhere(apply, op, MSG_ORDERED_OTHER_WENT);
 	}
 }

@@ -418,6 +418,7 @@ static void run_fence(struct core *core, const Wire__Operation *op, struct updat
 		task->op = op->id;
 		task->node = op->node;
 		task->ring = core->standing.ring;
+		task->restless = op->ordered ? vm_phase_bit(op->node) : 0;
 		idmap_put(&core->executor->fences, op->id, task);
 		begin_fence(core, task, op, update);
 	}
@@ -469,7 +470,8 @@ static bool fence_outlasts_round(const struct core *core, struct fence_task *tas
 				 struct update *update)
 {
 	if (core->leave_ms || update->leave != LEAVE_NO ||
-	    core->standing.members != task->members || core->standing.ring != task->ring)
+	    ((core->standing.members ^ task->members) & ~task->restless) ||
+	    core->standing.ring != task->ring)
 		return false;
 	if (!task->closed_ms)
 		task->closed_ms = core->now_ms;

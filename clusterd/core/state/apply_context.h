@@ -384,6 +384,9 @@ bool apply_is_being_switched(const struct apply *apply, const Wire__Node *node);
 apply_fn apply_ordered_off;
 void apply_ordered_off_answered(struct apply *apply, const Wire__Operation *op);
 void apply_ordered_off_gone(struct apply *apply, const Wire__Node *node);
+bool apply_ordered_off_runs(const struct apply *apply, const Wire__Node *node);
+/* Another node than the target of a recent order is lost: that device is trusted no more. */
+void apply_ordered_off_other_lost(struct apply *apply, const Wire__Node *lost);
 
 /*
  * apply_definition.c: may the VM have this definition, made from the one with that digest (0: from

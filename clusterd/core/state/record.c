@@ -362,9 +362,10 @@ bool node_may_hold_managed(const struct state *state, uint32_t node)
 	return false;
 }
 
+/* An ordered power-off is counted by the call that follows it, for the proof. */
 static bool is_counted(const Wire__Operation *op, uint64_t now_ms, uint64_t window_ms)
 {
-	return op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only &&
+	return op->kind == WIRE__OPERATION__KIND__FENCE && !op->status_only && !op->ordered &&
 	       (op->outcome == WIRE__OPERATION__OUTCOME__DONE ||
 		op->outcome == WIRE__OPERATION__OUTCOME__RUNNING) &&
 	       op->clock_ms + window_ms > now_ms;

@@ -34,7 +34,7 @@ note "the system disk turns read-only"
 lab exec n2 mount -o remount,abort /run/disk
 done_ ctl vm set $name notes=written
 until_true "the VM is not protected" unprotected_for "cannot write to its disk"
-has "the status" "cannot write to the node's disk.*I/O error.*clusterctl node fence n2" "$(ctl status | tr -s ' \n' ' ' || true)"
+has "the status" "cannot write to the node's disk.*cluster.db.*clusterctl node fence n2" "$(ctl status | tr -s ' \n' ' ' || true)"
 
 note "the administrator powers the node off"
 refused 1 "$name, which boots again" ctl node fence n2 </dev/null
@@ -51,3 +51,8 @@ refused 1 "would lose its quorum" ctl node fence n3 --yes
 console=$lab_dir/nodes/n2/console.log
 has "the exit of its daemon" "ended with status 74" "$(cat "$console")"
 sed -i -E '/^clusterd, pid [0-9]+, ended with status (74|78)$/d' "$console"
+
+note "the node returns with a disk that works"
+done_ ctl node power-on n2
+until_true "all are up" all_up
+equal "its fault" "" "$(node_of n2 'd["why"]')"

@@ -607,6 +607,7 @@ static void test_node_state(void)
 		node.facts = &facts;
 		node.reason = node.reason ? node.reason : (char *)"because";
 		node.left_out = node.left_out ? node.left_out : (char *)"";
+		node.disk_failure = (char *)"";
 		source.standing.open = !cases[i].closed;
 		source.standing.ring |= cases[i].ring ? 1 << 4 : 0;
 		source.standing.members |= cases[i].ring && !cases[i].closed ? 1 << 4 : 0;

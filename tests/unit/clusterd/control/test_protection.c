@@ -100,9 +100,10 @@ static void test_protected(void)
 		{ { RUNS, .owner = 1 }, UP_BOTH, 0, 0, 0, 0, 3, PROTECTED, "" },
 		{ { WANTED, .phase = WIRE__VM__PHASE__COPYING, .owner = 1 }, UP_BOTH, 0, 0, 0, 0,
 		  3, PROTECTED, "" },
-		/* Its death would still be seen. */
-		{ { RUNS, .owner = 1 }, STATE(DAEMON_DOWN), STATE(UP), 0, 0, 0, 0, 3, PROTECTED,
-		  "" },
+		/* The death of its node would be seen, but not that of its guest. */
+		{ { RUNS, .owner = 1 }, STATE(DAEMON_DOWN), STATE(UP), 0, 0, 0, 0, 3, NOT_PROTECTED,
+		  "no clusterd of n1 is in the cluster, so nothing watches or restarts the VMs "
+		  "there: see systemctl status clusterd on n1" },
 		/* Not meant to be. */
 		{ { .wanted = WIRE__VM__WANTED__STOPPED }, UP_BOTH, 0, 0, 0, 0, 3,
 		  PROTECTION_EXEMPT, "off, as it is wanted" },

@@ -87,6 +87,8 @@ static void test_refusals(void)
 	struct world *world = begin(3, 2);
 
 	REFUSED(order(world, 1, 2, 1), MSG_ORDERED_BOOTED);
+	world_stop_daemon(world, 3);
+	pass(world, 2000);
 	world_kill_node(world, 3);
 	pass(world, 20000);
 	REFUSED(order(world, 1, 3, 0), MSG_ORDERED_NOT_THERE);
@@ -114,18 +116,37 @@ static void test_wrong_device_frees_nothing(void)
 /* The device of n2 controls n3, whose death must neither free the VM nor be repeated. */
 static void test_other_node_is_hit(void)
 {
-	struct world *world = begin(5, 2);
+	for (unsigned turn = 0; turn < 4; turn++) {
+		struct world *world = begin(5, 2);
 
-	world_plug(world, 2, 3);
+		if (turn & 1)
+			world_kill_daemon(world, 2);
+		pass(world, 40000);
+		world_plug(world, 2, 3);
+		/* In the last turns, the node that is hit calls the device. */
+		order(world, turn & 2 ? 3 : 1, 2, 0);
+		pass(world, 60000);
+		CU_ASSERT(!world_has_power(world, 3));
+		CU_ASSERT_EQUAL(outcome_of_order(world, 1), WIRE__OPERATION__OUTCOME__FAILED);
+		CU_ASSERT(world_runs(world, "web") == 2 && world_vm(world, "web")->owner == 2);
+		CU_ASSERT_PTR_NULL(node_proving_device(core_state(world_core(world, 1)), 2));
+		world_free(world);
+	}
+}
+
+static void test_counts_once(void)
+{
+	struct world *world = begin(3, 2);
+	struct core_standing standing;
+
 	CU_ASSERT_STRING_EQUAL(order(world, 1, 2, 0), "");
-	pass(world, 60000);
-	CU_ASSERT(!world_has_power(world, 3));
-	CU_ASSERT_EQUAL(outcome_of_order(world, 1), WIRE__OPERATION__OUTCOME__FAILED);
-	CU_ASSERT(world_runs(world, "web") == 2 && world_vm(world, "web")->owner == 2);
+	pass(world, 30000);
+	core_standing(world_core(world, 1), &standing);
+	CU_ASSERT(fence_budget(core_state(world_core(world, 1)), standing.clock_ms).used <= 1);
 	world_free(world);
 }
 
 UNIT_MAIN("clusterd/core/fencing/ordered_off", { "frees the VMs", test_frees_the_vms },
-	  { "refusals", test_refusals },
+	  { "refusals", test_refusals }, { "counts once", test_counts_once },
 	  { "a wrong device frees nothing", test_wrong_device_frees_nothing },
 	  { "another node is hit", test_other_node_is_hit })
