@@ -76,6 +76,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/loop.c \
 	%D%/loop.h \
 	%D%/loop_core.c \
+	%D%/loop_disk.c \
 	%D%/loop_private.h \
 	%D%/peers.c \
 	%D%/peers.h \

@@ -15,19 +15,14 @@
 #include <systemd/sd-daemon.h>
 
 #include "base/cleanup.h"
-#include "base/mem.h"
-#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/log.h"
 #include "clusterd/peers.h"
 #include "clusterd/secrets.h"
 #include "process/clock.h"
-#include "wire/limits.h"
 #include "wire/message.h"
-#include "wire/utf8.h"
 
 enum { LEAVE_MS = 5500, LEAVE_HARD_S = 6 };
-enum { LAST_WORDS_MS = 3000, LAST_WORDS_LOOK_MS = 20 };
 
 /* ---------------------------------------------------------------- the end */
 
@@ -83,6 +78,7 @@ static void loop_submit_writes(struct loop *loop, struct update *update)
 			     update->persist_seq);
 	update->persists = NULL;
 	update->persists_n = update->persists_cap = 0;
+	loop_disk_submitted(loop, update->persist_seq);
 	if (error) {
 		log_error("store full reason=\"the disk cannot keep up\"");
 		loop_end(loop, LOOP_EXIT_STORE);
@@ -362,50 +358,6 @@ static int32_t on_deadline(int32_t fd, int32_t revents, void *context)
 	return 0;
 }
 
-/* An entry that the others have not confirmed would be cut from their logs when this node goes. */
-static void await_last_words(void *context)
-{
-	struct loop *loop = context;
-	const Wire__Node *self = state_node(core_state(loop->core), loop->node);
-	struct core_standing standing;
-
-	runtime_timer_fired(&loop->failure_timer);
-	core_standing(loop->core, &standing);
-	if (!standing.open || !self || self->disk_failure[0] ||
-	    clock_ms() >= loop->failed_ms + LAST_WORDS_MS)
-		loop_end(loop, LOOP_EXIT_STORE);
-	else
-		runtime_timer_arm(&loop->runtime, &loop->failure_timer, LAST_WORDS_LOOK_MS,
-				  await_last_words, loop);
-}
-
-/* The other nodes need no disk of this one to put its failure on record. */
-static void end_with_last_words(struct loop *loop, const char *why)
-{
-	Wire__DiskFailure failure = WIRE__DISK_FAILURE__INIT;
-	Wire__Command command = WIRE__COMMAND__INIT;
-	_cleanup_(freep) char *line = mem_strndup(why, WIRE_STRING_MAX);
-	char *advice = strstr(line, "): ");
-
-	if (!loop->core || feature_level(core_state(loop->core)) < FEATURE_HALF_DEAD) {
-		loop_end(loop, LOOP_EXIT_STORE);
-		return;
-	}
-	/* They give their own advice. */
-	if (advice)
-		advice[1] = '\0';
-	wire_text_repair(line);
-	wire_text_line(line);
-	failure.why = line;
-	command.body_case = WIRE__COMMAND__BODY_DISK_FAILURE;
-	command.disk_failure = &failure;
-	/* To the core, the disk hangs from now on. */
-	qb_loop_poll_del(loop->runtime.loop, store_fd(loop->store));
-	loop->failed_ms = clock_ms();
-	control_propose(loop->operator, &command);
-	await_last_words(loop);
-}
-
 int32_t loop_on_durable(int32_t fd, int32_t revents, void *context)
 {
 	struct loop *loop = context;
@@ -414,7 +366,7 @@ int32_t loop_on_durable(int32_t fd, int32_t revents, void *context)
 
 	if (store_poll(loop->store, &event.persisted, why, sizeof(why)) < 0) {
 		log_error("store failed reason=\"%s\"", why);
-		end_with_last_words(loop, why);
+		loop_disk_fail(loop, why);
 		return 0;
 	}
 	if (event.persisted > loop->durable) {

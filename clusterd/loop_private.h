@@ -48,8 +48,13 @@ struct loop {
 	bool stepping, leaving, ended, damaged;
 	int exit;
 	struct runtime_timer leave_timer, watchdog_timer, running_timer, settle_timer;
-	struct runtime_timer failure_timer;
-	uint64_t failed_ms;		/* when the store failed; 0: it has not */
+	struct {
+		struct runtime_timer timer;
+		uint64_t submitted;	/* the last batch of writes */
+		uint64_t watched;	/* one that was not durable at so many looks in a row: */
+		unsigned looks;
+		uint64_t failed_ms;	/* when the store failed; 0: it has not */
+	} disk;
 	uint64_t watchdog_ms;
 	uint64_t view_us;		/* when the members changed; 0: an epoch is open again */
 	qb_loop_signal_handle signals[4];
@@ -58,6 +63,11 @@ struct loop {
 void loop_end(struct loop *loop, int exit);
 /* The store is readable: something is durable, or has failed. */
 int32_t loop_on_durable(int32_t fd, int32_t revents, void *context);
+
+/* loop_disk.c: the store has got that batch; the other nodes are told if it hangs. */
+void loop_disk_submitted(struct loop *loop, uint64_t seq);
+/* The store has failed: tells the other nodes, and then ends the loop. */
+void loop_disk_fail(struct loop *loop, const char *why);
 
 /* 0, or an error that ends the daemon; why may stay empty. */
 int loop_start_core(struct loop *loop, uint32_t node, char *why, size_t size);

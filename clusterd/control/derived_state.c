@@ -101,6 +101,8 @@ const char *derived_node_state(const struct view_source *source, const Wire__Nod
 	case WIRE__NODE__STATE__UP:
 		if (is_unseen(source, node))
 			return MSG_NODE_UNSEEN;
+		if (node->disk_hangs)
+			return "up, disk hangs";
 		if (node->witness)
 			return "up, witness";
 		if (!node->facts || !node->facts->agent_ok)
@@ -241,6 +243,8 @@ static void why_up(const struct view_source *source, const Wire__Node *node, cha
 		snprintf(ret_why, size, "%s",
 			 facts && facts->agent_reason[0] ? facts->agent_reason
 							 : MSG_NODE_NO_VM_AGENT);
+	else if (node->disk_hangs)
+		snprintf(ret_why, size, MSG_HALF_DISK_HANGS, node->name);
 	else if (drain_progress(source, node, &progress))
 		drain_say(&progress, ret_why, size);
 	else if (node->drained)

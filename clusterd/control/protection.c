@@ -260,7 +260,8 @@ static size_t voters_present(const struct view_source *source, uint64_t among)
 	size_t n = 0;
 
 	for (size_t i = 0; i < cluster->n_voters; i++)
-		n += (source->standing.members & among & vm_phase_bit(cluster->voters[i])) != 0;
+		n += (source->standing.members & among & vm_phase_bit(cluster->voters[i])) &&
+		     !node_disk_hangs(source->state, cluster->voters[i]);
 	return n;
 }
 

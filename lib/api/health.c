@@ -291,6 +291,8 @@ static void judge_node(struct health_check *health_check, const json_t *node)
 		 !field_true(node, "witness"))
 		health_found(health_check, STATUS_WARNING, name, "node %s cannot run VMs: %s", name,
 			     why);
+	else if (field_true(node, "disk_hangs"))
+		health_found(health_check, STATUS_WARNING, name, "node %s: %s", name, why);
 	else if (json_is_object(json_object_get(node, "quarantine")))
 		health_found(health_check, STATUS_WARNING, name, "node %s %s", name,
 			     field_true(node, "drained") ? "is in quarantine, and drained" : why);

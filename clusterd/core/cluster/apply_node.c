@@ -209,6 +209,7 @@ void apply_node_report(struct apply *apply)
 	if (!same_daemon) {
 		new_daemon(apply, node, same_kernel);
 		record_text(&node->disk_failure, "");
+		node->disk_hangs = false;
 	}
 	record_text(&node->kernel_boot_id, report->kernel_boot_id);
 	node->boot_id = apply->command->boot_id;
@@ -251,13 +252,22 @@ void apply_node_report(struct apply *apply)
 
 void apply_disk_failure(struct apply *apply)
 {
-	Wire__Node *node = node_edit(apply, apply->command->node);
+	const Wire__DiskFailure *report = apply->command->disk_failure;
+	uint32_t id = apply->command->node;
+	Wire__Node *node = node_edit(apply, id);
 
 	if (!node || node->boot_id != apply->command->boot_id)
 		return;
-	record_text(&node->disk_failure, apply->command->disk_failure->why);
-	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, (uint32_t)node->id,
-			 MSG_HALF_DISK_FAILED, node->disk_failure, node->name);
+	record_text(&node->disk_failure, report->why);
+	if (report->why[0])
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, id, MSG_HALF_DISK_FAILED,
+				 node->disk_failure, node->name);
+	else if (report->hangs && !node->disk_hangs)
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, id, MSG_HALF_DISK_HANGS,
+				 node->name);
+	else if (!report->hangs && node->disk_hangs)
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, id, MSG_HALF_DISK_WORKS);
+	node->disk_hangs = report->hangs;
 	apply_commit(apply, node);
 }
 

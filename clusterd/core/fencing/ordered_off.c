@@ -10,7 +10,9 @@ bool ordered_off_costs_quorum(const struct state *state, uint32_t node, uint64_t
 	size_t left = 0;
 
 	for (size_t i = 0; i < cluster->n_voters; i++)
-		left += cluster->voters[i] != node && (present & vm_phase_bit(cluster->voters[i]));
+		left += cluster->voters[i] != node &&
+			(present & vm_phase_bit(cluster->voters[i])) &&
+			!node_disk_hangs(state, cluster->voters[i]);
 	if (cluster->n_voters == 2 && state_voter(state, node))
 		return left == 0;
 	return state_voter(state, node) && left <= cluster->n_voters / 2;

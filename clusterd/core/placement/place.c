@@ -26,6 +26,7 @@
 #include "domain/hardware.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"
+#include "messages/half_dead.h"
 #include "messages/judge.h"
 #include "messages/survive.h"
 #include "messages/tuning.h"
@@ -186,6 +187,8 @@ const char *place_unfit(uint64_t ready, const Wire__Node *node, char *room, size
 		return MSG_PLACE_DRAINED;
 	if (node->rehearsal)
 		return MSG_PLACE_TESTED;
+	if (node->disk_hangs)
+		return MSG_HALF_PLACE_DISK;
 	if (stranded_is_leaving(node))
 		return MSG_STRANDED_PLACE;
 	if (!node->facts || !node->facts->agent_ok) {

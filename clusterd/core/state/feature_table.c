@@ -202,6 +202,7 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 602, FEATURE_TRIALS },
 	{ &wire__command__descriptor, 602, FEATURE_TRIALS },
 	{ &wire__node__descriptor, 603, FEATURE_HALF_DEAD },
+	{ &wire__node__descriptor, 604, FEATURE_HALF_DEAD },
 	{ &wire__command__descriptor, 603, FEATURE_HALF_DEAD },
 	{ &wire__operation__descriptor, 603, FEATURE_HALF_DEAD },
 	{ &wire__fence_test__descriptor, 603, FEATURE_HALF_DEAD },

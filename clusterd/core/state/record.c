@@ -310,6 +310,13 @@ bool node_may_be_fenced(const Wire__Node *node, bool status_only)
 				node->state == WIRE__NODE__STATE__OFF));
 }
 
+bool node_disk_hangs(const struct state *state, uint32_t node)
+{
+	const Wire__Node *record = state_node(state, node);
+
+	return record && record->disk_hangs;
+}
+
 uint64_t nodes_up(const struct state *state)
 {
 	uint64_t nodes = 0;

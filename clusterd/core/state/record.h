@@ -116,6 +116,8 @@ bool node_may_vote(const Wire__Node *node);
 bool vm_may_escape(const Wire__Vm *vm);
 /* The nodes that are up by the records: bit n-1 = node n. */
 uint64_t nodes_up(const struct state *state);
+/* Such a voter acknowledges no entry, so it is no part of a majority. */
+bool node_disk_hangs(const struct state *state, uint32_t node);
 
 /*
  * May a VM be there that would be started elsewhere? One that the cluster leaves alone would not:

@@ -30,6 +30,19 @@ lab service n2 start libvirtd
 until_true "it is protected again" is_protected
 equal "the doubt" "" "$(vm_of $name 'd["doubt"]')"
 
+note "the system disk hangs"
+lab exec n2 fsfreeze --freeze /run/disk
+trap 'lab exec n2 fsfreeze --unfreeze /run/disk || true; rm -rf "$scratch"' EXIT
+done_ ctl vm set $name notes=waits
+disk_hangs() { [[ $(node_of n2 'd["disk_hangs"]') == "$1" ]]; }
+until_true "the others know" disk_hangs true
+has "the status" "node n2: a write to its system disk" "$(ctl status || true)"
+refused 1 "would lose its quorum" ctl node fence n3 --yes
+add other --stopped --set owners=n2
+refused 1 "has a system disk that hangs" ctl vm start other --plan
+lab exec n2 fsfreeze --unfreeze /run/disk
+until_true "it works again" disk_hangs false
+
 note "the system disk turns read-only"
 lab exec n2 mount -o remount,abort /run/disk
 done_ ctl vm set $name notes=written
