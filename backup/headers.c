@@ -242,6 +242,7 @@ static void mend_blocks(struct mending *work, struct buf *entries)
 {
 	_cleanup_(freep) uint8_t *good = mem_array(BACKUP_CLUSTER, 1);
 	_cleanup_(freep) uint8_t *found = mem_array(BACKUP_CLUSTER, 1);
+	const char *name = backup_point_image(work->point, work->target)->name;
 	uint64_t block;
 
 	while (take_entry(entries, (uint64_t)work->st.st_size, &block, good)) {
@@ -253,6 +254,9 @@ static void mend_blocks(struct mending *work, struct buf *entries)
 			continue;
 		if (!is_as_recorded(work))
 			return;
+		/* A repaired header would hide other damage if the check after it were cut off. */
+		if (!work->is_damaged && work->how & BACKUP_MEND_REPAIR)
+			backup_sums_note_damage(work->point, name);
 		work->is_damaged = true;
 		if (work->how & BACKUP_MEND_REPAIR)
 			hindrance = repair_block(work, block, good);
@@ -264,13 +268,31 @@ static void mend_blocks(struct mending *work, struct buf *entries)
 	}
 }
 
-static void tell(const struct mending *work, const char *name, struct argv *said)
+/* What has hit a header may have hit more, so only the sums can tell that the image is whole. */
+static void check_repaired(const struct backup_point *point, const char *name,
+			   const struct backup_progress *progress, struct buf *text)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r = backup_sums_check_file(point, name, progress, &why);
+
+	if (r == 0)
+		buf_append_str(text, "was damaged, and was repaired from its copy");
+	else if (r == -EBADMSG)
+		buf_append_str(text, "was damaged, and so are other parts of that image, which "
+			       "have no copy");
+	else
+		buf_printf(text, "was damaged, and the rest of that image cannot be checked (%s)",
+			   buf_str(&why));
+}
+
+static void conclude(const struct mending *work, const char *name,
+		     const struct backup_progress *progress, struct argv *said)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
 
 	buf_printf(&text, "a header of %s of %s ", name, work->point->name);
 	if (!work->hindrance)
-		buf_append_str(&text, "was damaged, and was repaired from its copy");
+		check_repaired(work->point, name, progress, &text);
 	else if (*work->hindrance)
 		buf_printf(&text, "is damaged, and cannot be repaired (%s)", work->hindrance);
 	else
@@ -288,7 +310,7 @@ static void mend_image(const struct backup_point *point, const char *target, uns
 {
 	_cleanup_(freep) char *path = backup_point_image_path(point, target);
 	const struct backup_file *file = backup_point_image(point, target);
-	_cleanup_(buf_free) struct buf entries = { 0 }, why = { 0 };
+	_cleanup_(buf_free) struct buf entries = { 0 };
 	_cleanup_(closep) int fd = file_open_regular(path);
 	struct mending work = { .point = point, .target = target, .how = how, .fd = fd };
 
@@ -299,11 +321,8 @@ static void mend_image(const struct backup_point *point, const char *target, uns
 		mend_blocks(&work, &entries);
 	else if (how & BACKUP_MEND_UPKEEP)
 		save_copy(point, target, progress);
-	if (!work.is_damaged)
-		return;
-	tell(&work, file->name, said);
-	if (how & BACKUP_MEND_UPKEEP && (work.hindrance ? !file->is_damaged : file->is_damaged))
-		backup_sums_check_file(point, file->name, progress, &why);
+	if (work.is_damaged)
+		conclude(&work, file->name, progress, said);
 }
 
 void backup_headers_mend(const char *vm_path, unsigned int how,

@@ -20,11 +20,14 @@ void backup_headers_save(const struct backup_point *point, const struct backup_p
 
 /* What is done about a damaged header. */
 enum {
-	/* The copy is written to the image, if the store allows that. */
+	/*
+	 * The copy is written to the image, if the store allows that. The image counts as damaged
+	 * until the check of its sums, which follows, has passed.
+	 */
 	BACKUP_MEND_REPAIR = 1 << 0,
 	/* If it is not, this process reads the copy instead (bypass.h). */
 	BACKUP_MEND_BYPASS = 1 << 1,
-	/* Missing copies are written, and a repaired image that counts as damaged is checked. */
+	/* Missing copies are written. */
 	BACKUP_MEND_UPKEEP = 1 << 2,
 };
 

@@ -136,6 +136,11 @@ static void note_result(const struct backup_point *point, const char *name, bool
 	backup_point_save(now, &why);
 }
 
+void backup_sums_note_damage(const struct backup_point *point, const char *name)
+{
+	note_result(point, name, true, 0);
+}
+
 /* The record says how far the check has come, because that must outlast the nightly merges. */
 static int compare_blocks(const struct backup_point *point, const struct backup_file *file,
 			  const char *path, struct turn *turn,

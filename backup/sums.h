@@ -24,7 +24,10 @@ int backup_sum_file(const char *path, const struct backup_progress *progress,
 int backup_sums_check_file(const struct backup_point *point, const char *name,
 			   const struct backup_progress *progress, struct buf *why);
 
-/* The same for the first n images of a chain. */
+/* Notes damage that was seen otherwise. The next check that passes takes the note back. */
+void backup_sums_note_damage(const struct backup_point *point, const char *name);
+
+/* Checks the first n images of a chain. */
 int backup_sums_check_top(const struct backup_chain *chain, size_t n,
 			  const struct backup_progress *progress, struct buf *why);
 /*

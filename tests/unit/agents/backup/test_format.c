@@ -515,6 +515,9 @@ static bool mend_says(unsigned int how, const char *words)
 	return words ? said.count == 1 && strstr(said.items[0], words) : !said.count;
 }
 
+/* A repair ends with a check, whose time is in the record. */
+#define AS_BEFORE "diff -r -I '\"checked_ms\"' store before"
+
 /* The chain has been merged and has grown, so the copies must have followed the image. */
 static void test_headers_are_repaired(void)
 {
@@ -528,10 +531,10 @@ static void test_headers_are_repaired(void)
 	for (enum header header = OUTER_HEADER; header <= KEY_SLOT; header++) {
 		damage_header(&scene, 3, header);
 		CU_ASSERT(mend_says(BACKUP_MEND_REPAIR, "was repaired"));
-		CU_ASSERT_FATAL(shell("diff -r store before"));
+		CU_ASSERT_FATAL(shell(AS_BEFORE));
 	}
 	damage_header(&scene, 4, OUTER_HEADER);
-	CU_ASSERT(mend_says(BACKUP_MEND_REPAIR, "was repaired") && shell("diff -r store before"));
+	CU_ASSERT(mend_says(BACKUP_MEND_REPAIR, "was repaired") && shell(AS_BEFORE));
 
 	/* The next backup goes on with the chain, also if a check has seen the damage first. */
 	damage_header(&scene, 3, KEY_SLOT);
@@ -540,6 +543,49 @@ static void test_headers_are_repaired(void)
 	CU_ASSERT_EQUAL(scene.reply->point->kind, WIRE__BACKUP_POINT__KIND__COMPARED);
 	CU_ASSERT(scene_is_true(&scene, 4));
 	scene_end(&scene);
+}
+
+static void die(void *context, uint64_t bytes)
+{
+	if (shell("qemu-img info %s/vda.qcow2 | grep -q 'format: qcow2'", (const char *)context))
+		_exit(DIED);
+}
+
+static void mend_until_header_is_back(char *point_path)
+{
+	int status = -1;
+	pid_t child = fork();
+
+	if (child == 0) {
+		backup_headers_mend(SCENE_VM, BACKUP_MEND_REPAIR,
+				    &(struct backup_progress){ die, point_path },
+				    &(struct argv){ 0 });
+		_exit(0);
+	}
+	CU_ASSERT(waitpid(child, &status, 0) == child && WEXITSTATUS(status) == DIED);
+}
+
+/* With its header and L1 table back, the image looks like an intact one that is empty. */
+static void test_repair_hides_no_damage(void)
+{
+	enum { BY_BACKUP, BY_READER, BY_KILLED_READER };
+
+	for (int by = BY_BACKUP; by <= BY_KILLED_READER; by++) {
+		struct scene scene;
+
+		scene_begin(&scene);
+		scene_use_format_2(&scene, NULL);
+		nights(&scene, 1);
+		CU_ASSERT(shell("f=%s/vda.qcow2; size=$(stat -c %%s $f); truncate -s 0 $f && "
+				"truncate -s $size $f", scene.points[1]));
+		if (by == BY_READER)
+			CU_ASSERT(mend_says(BACKUP_MEND_REPAIR, "and so are other parts"));
+		if (by == BY_KILLED_READER)
+			mend_until_header_is_back(scene.points[1]);
+		CU_ASSERT(scene_copy(&scene) && scene_said(&scene, "was copied in full"));
+		CU_ASSERT(!strstr(scene.reply->text, "repaired"));
+		scene_end(&scene);
+	}
 }
 
 /* Version 0.2.0 writes no copies, and leaves outdated ones behind when it merges. */
@@ -640,6 +686,7 @@ UNIT_MAIN("agents/backup/format",
 	  { "forged-inner-image", test_forged_inner_image },
 	  { "damaged-table-is-not-built-on", test_damaged_table_is_not_built_on },
 	  { "headers-are-repaired", test_headers_are_repaired },
+	  { "repair-hides-no-damage", test_repair_hides_no_damage },
 	  { "copies-of-headers-are-renewed", test_copies_of_headers_are_renewed },
 	  { "header-is-bypassed", test_header_is_bypassed },
 	  { "lost-key-slot-is-named", test_lost_key_slot_is_named },
