@@ -449,6 +449,7 @@ static bool fetch_images(struct restore *restore, struct ctl_error *ret_error)
 	fetched.name = restore->found.name;
 	restore->found = fetched;
 	restore->is_outline = false;
+	found_point_mend(ctl, &restore->found);
 	for (size_t i = 0; r == 0 && i < restore->files_n; i++)
 		if (i < restore->disks_n)
 			r = open_disk(restore, &restore->files[i], &why);
@@ -500,7 +501,9 @@ bool restore_open(struct restore *restore, struct ctl *ctl, const struct cli_cal
 			restore->found.name);
 	if (!cli_has(call, "to"))
 		unlock_warn_of_next_backups(ctl, point);
-	found_point_mend(ctl, &restore->found);
+	/* An outline has no images, and the directory above it is not a VM's. */
+	if (!restore->is_outline)
+		found_point_mend(ctl, &restore->found);
 	for (size_t i = 0; r == 0 && i < point->n_disks; i++)
 		if (target ? strcmp(point->disks[i].target, target) == 0
 			   : !is_skipped_today(restore, &point->disks[i]))

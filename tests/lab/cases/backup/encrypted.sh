@@ -80,6 +80,14 @@ for plan in --plan --yes; do
 done
 equal "the plan" "${point#*/} true true" "$(ctl vm backup restore $name --vault "$peer" --as fetched --plan --json |
 	field '" ".join([d["point"], str(d["fetch_bytes"] > 0).lower(), str("/fetched/" in d["files"][0]["path"]).lower()])')"
+# The small files come to a temporary directory, whose neighbours are nobody's restore points.
+mkdir "$lab_dir/shared/tmp"
+cp -a "$vault/$point" "$lab_dir/shared/tmp/"
+printf damage | dd of="$lab_dir/shared/tmp/${point#*/}/vdb.qcow2" conv=notrunc status=none
+with_tmp() { lab exec n1 env TMPDIR="$1" clusterctl vm backup restore $name --vault "$peer" "${@:2}"; }
+refused 1 'already named local' with_tmp "$(disk_of $name vdb | sed "s,/$name/.*,,")/tmp" --as local
+equal "a file beside that directory" damage "$(head -c 6 "$lab_dir/shared/tmp/${point#*/}/vdb.qcow2" | tr -cd '[:alpha:]')"
+rm -r "$lab_dir/shared/tmp"
 equal "what was fetched for these" "" "$(find "$lab_dir/shared" "$vault" -name '.from-vault*')"
 # The vault repairs the key slot of its own image, for which it needs no key.
 slot=$(lab exec vault grep -abo -m 1 LUKS "$held/$point/vdb.qcow2" | sed -n '1s/:.*//p')
