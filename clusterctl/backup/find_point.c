@@ -103,6 +103,9 @@ bool choose_point(struct stored_vms *vms, const char *typed, const struct stored
 					    vms->items[0].name);
 	if (choice.n != 1)
 		return false;
+	if (vms->has_emptied)
+		ctl_say("Warning: %s belongs to an earlier VM with that name (%s), not to the "
+			"current one", choice.point->name, choice.vm->uuid);
 	*ret_vm = choice.vm;
 	*ret_point = choice.point;
 	return true;

@@ -24,6 +24,14 @@ static void point_removal_free(struct point_removal *removal)
 	stored_vms_free(&removal->vms);
 }
 
+static bool is_whole_name(const struct stored_vms *vms, const char *typed)
+{
+	for (size_t i = 0; typed && i < vms->n; i++)
+		if (backup_catalogue_find(&vms->items[i].catalogue, typed))
+			return true;
+	return false;
+}
+
 static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 			  struct point_removal *removal, struct ctl_error *ret_error)
 {
@@ -38,16 +46,16 @@ static bool choose_points(struct ctl *ctl, const struct cli_call *call,
 	}
 	if (!find_vms(ctl, &query, vms, ret_error))
 		return false;
-	if (query.point)
-		return choose_point(vms, query.point, &removal->vm, &removal->point, ret_error);
 	/* A repeated command must not go on to the points of an earlier VM of that name. */
-	if (vms->has_emptied && !vms->trouble.text) {
+	if (vms->has_emptied && !vms->trouble.text && !is_whole_name(vms, query.point)) {
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "%s has no restore points. To remove those of an "
 					    "earlier VM with that name, specify its UUID: %s",
 					    query.name, vms->items[0].uuid);
 		return false;
 	}
+	if (query.point)
+		return choose_point(vms, query.point, &removal->vm, &removal->point, ret_error);
 	if (vms->only) {
 		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
 					    "--from names a single restore point; to use --all, "
@@ -101,7 +109,7 @@ static json_t *removal_steps(const struct point_removal *removal)
 		if (!removal->point && backup_has_unfinished(vm->path))
 			json_array_append_new(steps, json_sprintf("Unfinished copies in %s will be "
 								  "deleted.", vm->path));
-		for (size_t i = 0; vm == removal->vm && i < vm->catalogue.n; i++)
+		for (size_t i = 0; removal->point && vm == removal->vm && i < vm->catalogue.n; i++)
 			if (is_built_on(vm->catalogue.points[i], removal->point->name))
 				json_array_append_new(steps,
 						      json_sprintf("The data that %s depends on "
@@ -139,7 +147,7 @@ static int remove_one(const struct stored_vm *vm, const struct backup_point *poi
 static int remove_in_directory(struct ctl *ctl, const struct stored_vm *vm,
 			       const struct backup_point *only, json_t *removed, struct buf *why)
 {
-	_cleanup_(store_watch_endp) struct store_watch *watch = NULL;
+	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) = NULL;
 	struct backup_point *const *points = vm->catalogue.points;
 	bool is_plan = cli_has(ctl->call, "plan");
 	_cleanup_(closep) int lock = -1;

@@ -701,6 +701,16 @@ static void test_name_used_again(void)
 	PLAY(.line = "vm backup remove web1 --all --yes",
 	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .exit = 3,
 	     .err = "specify its UUID: " UUID);
+	PLAY(.line = "vm backup remove web1 2026-12-20 --yes",
+	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .exit = 3,
+	     .err = "specify its UUID: " UUID);
+	CU_ASSERT_EQUAL(count(HOME "/*"), 3);
+	PLAY(.line = "vm backup verify web1 --plan",
+	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .out = THIRD,
+	     .err = THIRD " belongs to an earlier VM with that name (" UUID ")");
+	PLAY(.line = "vm backup remove web1 " SECOND " --plan",
+	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") },
+	     .err = SECOND " belongs to an earlier VM");
 	make_point("@/store/web1-" OTHER_UUID, OTHER_UUID, FIRST, "", 1);
 	PLAY(.line = "vm backup list web1",
 	     .script = { VOLUMES, ASKS("vms", "[" VM("web1", OTHER_UUID) "]") }, .out = FIRST,
