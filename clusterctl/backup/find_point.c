@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "backup/chain.h"
 #include "backup/file.h"
 #include "backup/headers.h"
+#include "backup/join.h"
 #include "base/mem.h"
 #include "clusterctl/backup/store_watch.h"
 #include "clusterctl/vm/identity.h"
@@ -120,6 +122,18 @@ static const char *name_for(const struct find_query *query, const struct stored_
 	return query->name && strcasecmp(query->name, vm->uuid) != 0 ? query->name : point->vm;
 }
 
+int refuse_merged_point(const struct backup_point *point, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf flaw = { 0 };
+
+	if (!backup_is_going(point) || backup_chain_check(point, &flaw) != -EBADMSG)
+		return 0;
+	buf_reset(why);
+	return backup_fail(why, -ESTALE,
+			   "%s is being removed, and can no longer be read: run clusterctl vm "
+			   "backup list to see the other restore points", point->name);
+}
+
 static int await_lock(struct ctl *ctl, const char *vm_path, enum reader_rank rank, int *ret_fd,
 		      struct buf *why)
 {
@@ -145,6 +159,9 @@ int store_lock_point(struct ctl *ctl, const struct backup_point *point, enum rea
 	_cleanup_(buf_free) struct buf failure = { 0 };
 	int fd = -1, r = backup_lock(vm_path, BACKUP_LOCK_SHARED, &fd, &failure);
 
+	/* Hours of merging must not be given up for a point that is lost anyway. */
+	if (r == -EBUSY && rank == READER_OUTRANKS)
+		r = refuse_merged_point(point, &failure) ?: r;
 	if (r == -EBUSY)
 		r = cli_has(ctl->call, "plan") ? 0 : await_lock(ctl, vm_path, rank, &fd, &failure);
 	if (r < 0)

@@ -20,6 +20,9 @@ struct found_point {
 	struct store_watch *watch;	/* ends clusterctl if the store hangs (store_watch.h) */
 };
 
+/* -ESTALE: its removal has changed or taken an image, which is no damage. That replaces `why`. */
+int refuse_merged_point(const struct backup_point *point, struct buf *why);
+
 /* What a reader does about a removal of points. Only the retention of a backup gives way. */
 enum reader_rank { READER_WAITS, READER_OUTRANKS };
 

@@ -100,9 +100,11 @@ static bool check_sums(struct restore *restore, struct ctl_error *ret_error)
 	if (reading.shown >= 0)
 		fprintf(stderr, "\r\033[K");
 	restore->is_damaged = r == -EBADMSG;
-	if (restore->is_damaged && !cli_has(restore->import.call, "from"))
+	if (r == -EBADMSG)
+		r = refuse_merged_point(point, &why) ?: r;
+	if (r == -EBADMSG && !cli_has(restore->import.call, "from"))
 		store_tell_bad_point(restore->import.ctl, point, NULL, buf_str(&why));
-	if (restore->is_damaged && point->n_disks && !restore->damaged)
+	if (r == -EBADMSG && point->n_disks && !restore->damaged)
 		buf_append_str(&why, ". To restore what is left of it, use clusterctl vm backup "
 			       "restore with --damaged --as NAME");
 	if (r < 0)

@@ -28,6 +28,14 @@ static bool note_is_valid(const char *note, struct ctl_error *ret_error)
 	return false;
 }
 
+static int refuse_late_pin(const struct backup_point *point, enum pin_change change,
+			   struct buf *why)
+{
+	if (change == PIN && backup_is_going(point))
+		return backup_fail(why, -ESTALE, "%s is already being removed", point->name);
+	return 0;
+}
+
 static int change_pin(struct ctl *ctl, const struct stored_vm *vm, const struct backup_point *point,
 		      enum pin_change change, const char *note, struct backup_pin *ret,
 		      struct buf *why)
@@ -35,13 +43,14 @@ static int change_pin(struct ctl *ctl, const struct stored_vm *vm, const struct 
 	_cleanup_(store_watch_endp) struct store_watch *watch __attribute__((unused)) =
 		store_watch_begin(ctl, vm->path);
 	_cleanup_(closep) int lock = -1;
-	int r = store_lock_point(ctl, point, change == PIN ? READER_OUTRANKS : READER_WAITS, &lock,
-				 why);
+	enum reader_rank rank = change == PIN ? READER_OUTRANKS : READER_WAITS;
+	/* The first look spares a merge that would give way in vain; only the second is certain. */
+	int r = refuse_late_pin(point, change, why);
 
+	r = r ?: store_lock_point(ctl, point, rank, &lock, why);
+	r = r ?: refuse_late_pin(point, change, why);
 	if (r < 0)
 		return r;
-	if (change == PIN && backup_is_going(point))
-		return backup_fail(why, -ESTALE, "%s is already being removed", point->name);
 	*ret = backup_pin_read(point);
 	if (change != KEEP_PIN)
 		ret->is_pinned = change == PIN;

@@ -927,6 +927,28 @@ static void test_reader_awaits_a_removal(void)
 	argv_free(&texts);
 }
 
+/* The image of FIRST has become that of SECOND. A demand would leave its file behind. */
+static void test_merge_does_not_yield_in_vain(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(closep) int lock = -1;
+
+	set_up();
+	put(HOME "/" FIRST "/.removing", "");
+	CU_ASSERT_EQUAL(backup_lock(here(HOME), BACKUP_LOCK_EXCLUSIVE, &lock, &why), 0);
+	PLAY(.line = "vm backup restore web1 " FIRST " --plan" FROM TO_FILE,
+	     .err = "would be restored");
+	PLAY(.line = "vm backup pin web1 " FIRST FROM, .exit = 1,
+	     .err = "is already being removed");
+	CU_ASSERT_EQUAL(run("rm", HOME "/" FIRST "/vda.qcow2", NULL), 0);
+	PLAY(.line = "vm backup restore web1 " FIRST " --timeout 1s" FROM TO_FILE, .exit = 1,
+	     .err = "can no longer be read");
+	CU_ASSERT_EQUAL(count(HOME "/.lock-demand"), 0);
+	closep(&lock);
+	PLAY(.line = "vm backup restore web1 " FIRST, .script = { CLUSTER("") }, .exit = 1,
+	     .err = "can no longer be read", .not_err = "--damaged");
+}
+
 #define LOOKS VOLUMES_WITH("," STORE("new")), ASKS("vms", "[" WEB1 "]")
 #define MISSES_POINT(spoils)                                                                       \
 	ASKS("status", "{}"),                                                                      \
@@ -1066,6 +1088,7 @@ UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_ch
 	  { "lvm", test_lvm }, { "interrupted", test_interrupted }, { "damage", test_damage },
 	  { "forged", test_forged }, { "remove", test_remove },
 	  { "reader-awaits-a-removal", test_reader_awaits_a_removal },
+	  { "merge-does-not-yield-in-vain", test_merge_does_not_yield_in_vain },
 	  { "empty store", test_empty_store },
 	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
 	  { "all, of others", test_all_of_others },
