@@ -154,8 +154,10 @@ static void yield_to_restore(void *context, uint64_t bytes)
 	yielding->next_ms = clock_ms() + LOOK_MS;
 	if (!backup_lock_is_demanded(yielding->vm_path))
 		return;
+	/* An unfinished image can be as large as the disk, and nothing goes on with it. */
+	backup_remove_leftovers(yielding->vm_path, &yielding->alive);
 	backup_work_remark(yielding->work, "the removal of older backups gave way to a restore, "
-			   "and continues after the next backup");
+			   "a mount or a pin, and begins again after the next backup");
 	backup_work_end(yielding->work);
 	_exit(0);
 }
@@ -241,7 +243,7 @@ void backup_work_keep(struct backup_work *work)
 		r = backup_fail(&work->text, -EEXIST,
 				"a restore point named %s was already received from a peer",
 				point->name);
-	if (r < 0)
+	if (r != 0)
 		return;
 	backup_work_succeed(work, point);
 	backup_drafts_delete(vm_path, point->job, &work->alive);

@@ -341,7 +341,11 @@ static void test_retention(void)
 	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
 	closep(&lock);
 	lock = backup_lock_demand(SCENE_VM);
+	/* It gives way after it has deleted the first, so the other is like one of its own. */
+	CU_ASSERT(shell("cd %s && touch " BACKUP_SCRATCH ".a " BACKUP_SCRATCH ".b",
+			scene.points[2]));
 	CU_ASSERT(scene_step(&scene, KEEP) && scene_said(&scene, "gave way to a restore"));
+	CU_ASSERT(shell("test -z \"$(find store -name '" BACKUP_SCRATCH "*')\""));
 	CU_ASSERT_STRING_EQUAL(scene_jobs(&scene), "1 2 3");
 	closep(&lock);
 	scene_backup(&scene);
