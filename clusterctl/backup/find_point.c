@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "backup/chain.h"
 #include "backup/file.h"
@@ -14,7 +15,7 @@
 #include "file/file.h"
 #include "process/clock.h"
 
-enum { NAMED_MAX = 6, LOCK_RETRY_MS = 200 };
+enum { NAMED_MAX = 6, LOCK_RETRY_MS = 200, BRIEF_WAIT_MS = 60 * 1000 };
 
 struct choice {
 	const struct stored_vm *vm;
@@ -139,12 +140,15 @@ static int await_lock(struct ctl *ctl, const char *vm_path, enum reader_rank ran
 {
 	_cleanup_(closep) int demand __attribute__((unused)) =
 		rank == READER_OUTRANKS ? backup_lock_demand(vm_path) : -1;
+	uint64_t end_ms = ctl->end_ms;
 	int r = -EBUSY;
 
+	if (rank == READER_WAITS_BRIEFLY)
+		end_ms = clock_ms() + MIN(ctl->timeout_ms ?: BRIEF_WAIT_MS, BRIEF_WAIT_MS);
 	ctl_say("Waiting: a restore point is being removed in %s", vm_path);
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
-	while (r == -EBUSY && (!ctl->end_ms || clock_ms() < ctl->end_ms)) {
+	while (r == -EBUSY && (!end_ms || clock_ms() < end_ms)) {
 		clock_sleep(LOCK_RETRY_MS);
 		buf_reset(why);
 		r = backup_lock(vm_path, BACKUP_LOCK_SHARED, ret_fd, why);

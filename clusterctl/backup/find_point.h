@@ -24,7 +24,11 @@ struct found_point {
 int refuse_merged_point(const struct backup_point *point, struct buf *why);
 
 /* What a reader does about a removal of points. Only the retention of a backup gives way. */
-enum reader_rank { READER_WAITS, READER_OUTRANKS };
+enum reader_rank {
+	READER_WAITS_BRIEFLY, /* a minute at most, because other VMs wait for their turn */
+	READER_WAITS,
+	READER_OUTRANKS,
+};
 
 /*
  * Takes the shared lock for that point of the VM, and waits for a removal until --timeout. A plan

@@ -34,7 +34,8 @@ static bool subject_find(struct ctl *ctl, const struct find_query *query, struct
 	_cleanup_(freep) char *vm_path = NULL;
 	int r;
 
-	if (!find_point(ctl, query, READER_WAITS, &ret->found, ret_error))
+	if (!find_point(ctl, query, ctl->has_many ? READER_WAITS_BRIEFLY : READER_WAITS,
+			&ret->found, ret_error))
 		return false;
 	vm_path = file_path_above(ret->found.point->path);
 	/* A header that cannot be repaired is damage that a verification must not pass over. */
@@ -113,7 +114,7 @@ static bool has_no_point(struct ctl *ctl, const char *uuid)
 	_cleanup_(found_point_free) struct found_point found = { 0 };
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
 
-	return !find_point(ctl, &(struct find_query){ .name = uuid }, READER_WAITS, &found,
+	return !find_point(ctl, &(struct find_query){ .name = uuid }, READER_WAITS_BRIEFLY, &found,
 			   &error) && error.exit == EXIT_NO_SUCH;
 }
 

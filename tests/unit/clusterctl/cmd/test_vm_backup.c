@@ -966,6 +966,19 @@ static void test_empty_store(void)
 	     .err = "was not verified");
 }
 
+static void test_due_passes_a_stuck_removal(void)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(closep) int lock = -1;
+
+	set_up();
+	CU_ASSERT_EQUAL(backup_lock(here(HOME), BACKUP_LOCK_EXCLUSIVE, &lock, &why), 0);
+	PLAY(.line = "vm backup verify --due --timeout 1s --json" FROM,
+	     .script = { ASKS("status", "{\"standing\":{\"leader\":2}}"),
+			 ASKS("vms", "[" WEB1 "]") },
+	     .exit = 1, .out = "not-tried", .err = "was not verified");
+}
+
 /* ---- after cluster restore ---- */
 
 #define BEFORE "1600000000000" /* the points were made */
@@ -1089,6 +1102,7 @@ UNIT_MAIN("clusterctl/cmd/vm_backup", { "list", test_list }, { "choice", test_ch
 	  { "forged", test_forged }, { "remove", test_remove },
 	  { "reader-awaits-a-removal", test_reader_awaits_a_removal },
 	  { "merge-does-not-yield-in-vain", test_merge_does_not_yield_in_vain },
+	  { "due-passes-a-stuck-removal", test_due_passes_a_stuck_removal },
 	  { "empty store", test_empty_store },
 	  { "all, interrupted", test_all_interrupted }, { "what is left", test_what_is_left },
 	  { "all, of others", test_all_of_others },
