@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "file/file.h"
+#include "process/clock.h"
 
 enum { LISTED_MAX = 200000 };
 
@@ -45,19 +46,46 @@ int peer_fetch_list(const struct peer_identity *identity, const struct peer_plac
 	return r;
 }
 
+/* The vault says when its wait has ended. The check of the sums after that has no limit. */
+static int hear_after_removal(struct peer_line *line, const struct peer_fetch_wait *wait,
+			      json_t **ret, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf failure = { 0 };
+	int r;
+
+	if (wait) {
+		wait->begins();
+		line->end_ms = wait->end_ms;
+	}
+	r = peer_line_hear_ok(line, NULL, &failure);
+	if (r == -ETIMEDOUT && line->end_ms && !clock_until(line->end_ms))
+		return backup_fail(why, -EBUSY, "the vault is still removing a restore point of "
+				   "this VM: repeat the command later, or with a longer --timeout");
+	line->end_ms = 0;
+	return r < 0 ? backup_fail(why, r, "%s", buf_str(&failure))
+		     : peer_line_hear_ok(line, ret, why);
+}
+
 static int ask_for_record(struct peer_line *line, const char *uuid, const char *name,
-			  bool is_outline, struct backup_point **ret, struct buf *why)
+			  bool is_outline, const struct peer_fetch_wait *wait,
+			  struct backup_point **ret, struct buf *why)
 {
 	_cleanup_(json_decrefp) json_t *answer = NULL;
 	int r = peer_line_ask(line,
-			      json_pack("{ss ss ss so*}", "ask", "fetch", "uuid", uuid, "name",
-					name, "outline", is_outline ? json_true() : NULL),
+			      json_pack("{ss ss ss so* sb}", "ask", "fetch", "uuid", uuid, "name",
+					name, "outline", is_outline ? json_true() : NULL,
+					"tell_waiting", true),
 			      &answer, why);
-	json_t *record = json_object_get(answer, "record"), *disk;
+	json_t *record, *disk;
 	size_t i;
 
+	if (r == 0 && json_is_true(json_object_get(answer, "waiting"))) {
+		json_decref(steal_ptr(answer));
+		r = hear_after_removal(line, wait, &answer, why);
+	}
 	if (r < 0)
 		return r;
+	record = json_object_get(answer, "record");
 	json_array_foreach(json_object_get(record, "disks"), i, disk) {
 		json_object_del(disk, "next");
 		json_object_set_new(disk, "parent", json_string(""));
@@ -85,12 +113,13 @@ static int get_lacking(struct peer_arrival *arrival, struct buf *why)
 /* It asks as a transfer does that has all disks already, so a vault of any version answers. */
 int peer_fetch_outline(const struct peer_identity *identity, const struct peer_place *place,
 		       const char *uuid, const char *name, const char *directory,
-		       struct backup_point **ret, struct buf *why)
+		       const struct peer_fetch_wait *wait, struct backup_point **ret,
+		       struct buf *why)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
 	_cleanup_(peer_line_freep) struct peer_line *line = NULL;
 	int r = peer_connect(identity, place, NULL, &line, why)
-			?: ask_for_record(line, uuid, name, true, &point, why);
+			?: ask_for_record(line, uuid, name, true, wait, &point, why);
 
 	if (r != 0)
 		return r;
@@ -114,7 +143,8 @@ static int get_rest(struct peer_arrival *arrival, struct buf *why)
 
 int peer_fetch_point(const struct peer_identity *identity, const struct peer_place *place,
 		     const char *uuid, const char *name, const char *vm_path,
-		     const struct backup_progress *progress, struct buf *why)
+		     const struct peer_fetch_wait *wait, const struct backup_progress *progress,
+		     struct buf *why)
 {
 	_cleanup_(freep) char *incoming = mem_printf("%s/" PEER_INCOMING, vm_path);
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
@@ -127,7 +157,7 @@ int peer_fetch_point(const struct peer_identity *identity, const struct peer_pla
 	if (mkdir(incoming, 0700) < 0 && errno != EEXIST)
 		return backup_fail_at(why, -errno, incoming);
 	r = peer_connect(identity, place, NULL, &line, why)
-		    ?: ask_for_record(line, uuid, name, false, &point, why);
+		    ?: ask_for_record(line, uuid, name, false, wait, &point, why);
 	if (r < 0)
 		return r;
 	arrival = (struct peer_arrival){ vm_path, point, what, line, progress };

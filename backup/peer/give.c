@@ -137,6 +137,28 @@ static int give_wanted(struct peer_visit *visit, const struct backup_point *poin
 	return r;
 }
 
+/*
+ * A restore waits for the merges of an expiry as long as its cluster stays on the line. Version
+ * 0.2.0 would take the news of that for the answer, so it goes only to those who ask for it.
+ */
+static int await_lock(struct peer_visit *visit, const char *vm_path, bool tells, int *ret_fd,
+		      struct buf *why)
+{
+	int r = backup_lock(vm_path, BACKUP_LOCK_SHARED, ret_fd, why);
+
+	if (r != -EBUSY)
+		return r;
+	if (tells)
+		say(visit, json_pack("{sb sb}", "ok", true, "waiting", true), why);
+	while (r == -EBUSY && !visit->line->error) {
+		buf_reset(why);
+		r = peer_admit_lock(visit, vm_path, false, ret_fd, why);
+	}
+	if (r == 0 && tells)
+		r = say(visit, json_pack("{sb sb}", "ok", true, "waiting", false), why);
+	return r;
+}
+
 int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 {
 	_cleanup_(backup_point_freep) struct backup_point *point = NULL;
@@ -154,11 +176,8 @@ int peer_give_point(struct peer_visit *visit, json_t *question, struct buf *why)
 	    !is_theirs(visit, backup_vms_find(&vms, uuid)))
 		return backup_fail(why, -ENOENT, "the vault has no such backup of this cluster");
 	path = mem_printf("%s/%s", backup_vms_find(&vms, uuid)->path, name);
-	/* A restore waits for the merges of an expiry as long as its cluster stays on the line. */
-	do {
-		buf_reset(why);
-		r = peer_admit_lock(visit, backup_vms_find(&vms, uuid)->path, false, &lock, why);
-	} while (r == -EBUSY && !visit->line->error);
+	r = await_lock(visit, backup_vms_find(&vms, uuid)->path,
+		       json_is_true(json_object_get(question, "tell_waiting")), &lock, why);
 	r = r ?: backup_point_open(path, &point, why);
 	if (r < 0)
 		return r;

@@ -28,6 +28,7 @@ struct fetching {
 	struct peer_identity identity;
 	const char *addresses[PEER_ADDRESSES_MAX];
 	struct peer_place place;
+	struct peer_fetch_wait wait;
 	json_t *peers, *rows;
 	json_t *row; /* of the chosen point */
 	char *directory, *path;
@@ -48,6 +49,11 @@ static void fetching_free(struct fetching *fetching)
 	free(fetching->directory);
 	free(fetching->path);
 	closep(&fetching->lock);
+}
+
+static void say_waiting(void)
+{
+	ctl_say("Waiting: the vault is removing a restore point of this VM");
 }
 
 static bool ask_vault(struct ctl *ctl, const struct cli_call *call, struct fetching *fetching,
@@ -71,6 +77,7 @@ static bool ask_vault(struct ctl *ctl, const struct cli_call *call, struct fetch
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
 	fetching->place = peer_call_place(peer, 0, fetching->addresses);
+	fetching->wait = (struct peer_fetch_wait){ ctl->end_ms, say_waiting };
 	return peer_fetch_list(&fetching->identity, &fetching->place, cli_word(call, 0),
 			       &fetching->rows, &why) == 0 ||
 	       site_refuse(ret_error, "not-ready", "%s: %s", name, buf_str(&why));
@@ -193,7 +200,7 @@ static bool fetch_outline(struct fetching *fetching, struct ctl_error *ret_error
 				   strerror(errno));
 	fetching->outline = steal_ptr(path);
 	return peer_fetch_outline(&fetching->identity, &fetching->place, field_text(row, "uuid"),
-				  field_text(row, "point"), fetching->outline,
+				  field_text(row, "point"), fetching->outline, &fetching->wait,
 				  &fetching->remote.outline, &why) == 0 ||
 	       site_refuse(ret_error, "not-ready", "%s cannot be fetched: %s",
 			   field_text(row, "point"), buf_str(&why));
@@ -215,7 +222,8 @@ static bool fetch(struct restore_remote *remote, struct ctl *ctl, struct ctl_err
 	job_step(0, "fetching the backup from the vault");
 	if (r == 0 && !backup_is_directory(fetching->path))
 		r = peer_fetch_point(&fetching->identity, &fetching->place, field_text(row, "uuid"),
-				     field_text(row, "point"), fetching->directory, NULL, &why);
+				     field_text(row, "point"), fetching->directory, &fetching->wait,
+				     NULL, &why);
 	return r == 0 || site_refuse(ret_error, "not-ready", "%s cannot be fetched: %s",
 				     field_text(row, "point"), buf_str(&why));
 }

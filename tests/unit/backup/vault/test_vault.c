@@ -507,7 +507,32 @@ static int fetch_as(const struct site *site)
 	_cleanup_(freep) char *directory = realpath("fetched", NULL);
 
 	return peer_fetch_point(&site->identity, &B->place, SCENE_UUID, A->point, directory, NULL,
-				&why);
+				NULL, &why);
+}
+
+static int waits_told;
+
+static void count_wait(void)
+{
+	waits_told++;
+}
+
+/* The time is over from the start, but limits only the wait for a removal. */
+static void fetch_in_a_hurry(void)
+{
+	const struct peer_fetch_wait wait = { clock_ms(), count_wait };
+	_cleanup_(freep) char *directory = realpath(".", NULL);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(closep) int lock = -1;
+
+	CU_ASSERT_EQUAL(peer_fetch_point(&A->identity, &B->place, SCENE_UUID, A->point, directory,
+					 &wait, NULL, &why), 0);
+	CU_ASSERT_EQUAL(waits_told, 0);
+	while (backup_lock(B_VM, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == -EBUSY)
+		clock_sleep(10);
+	CU_ASSERT_EQUAL(peer_fetch_point(&A->identity, &B->place, SCENE_UUID, A->point, directory,
+					 &wait, NULL, &why), -EBUSY);
+	CU_ASSERT(waits_told == 1 && strstr(buf_str(&why), "--timeout"));
 }
 
 /* A child has the lock of a removal, until the vault has once failed to get it. */
@@ -549,11 +574,12 @@ static void test_fetch(void)
 	CU_ASSERT(shell("qemu-img compare fetched/%s/vda.qcow2 a/vda.raw", A->point));
 	CU_ASSERT(shell("mkdir outline"));
 	CU_ASSERT_EQUAL(peer_fetch_outline(&C->identity, &B->place, SCENE_UUID, A->point, "outline",
-					   &outline, &why), -EREMOTE);
+					   NULL, &outline, &why), -EREMOTE);
 	CU_ASSERT_EQUAL_FATAL(peer_fetch_outline(&A->identity, &B->place, SCENE_UUID, A->point,
-						 "outline", &outline, &why), 0);
+						 "outline", NULL, &outline, &why), 0);
 	CU_ASSERT(backup_point_disk(outline, "vda") && shell("test ! -e outline/vda.qcow2"));
 	CU_ASSERT(shell("cmp outline/definition.xml fetched/%s/definition.xml", A->point));
+	fetch_in_a_hurry();
 	CU_ASSERT(shell(VAULT "setup --allow-restore a=1ms", sites_build));
 	CU_ASSERT_EQUAL(fetch_as(A), -EREMOTE);
 	sites_end();
