@@ -188,22 +188,38 @@ static bool choose_directory(struct ctl *ctl, struct fetching *fetching,
 			   text_format_bytes(size, bytes));
 }
 
-static bool fetch_outline(struct fetching *fetching, struct ctl_error *ret_error)
+/* -ENOSPC: that directory cannot take the files, for whatever reason. */
+static int fetch_outline_to(struct fetching *fetching, const char *above, struct buf *why)
 {
-	_cleanup_(freep) char *path =
-		mem_printf("%s/clusterctl-vault-XXXXXX", getenv("TMPDIR") ?: "/tmp");
-	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *path = mem_printf("%s/.clusterctl-vault-XXXXXX", above);
 	const json_t *row = fetching->row;
+	int r;
 
 	if (!mkdtemp(path))
-		return site_refuse(ret_error, "failed", "%s cannot be created: %s", path,
-				   strerror(errno));
-	fetching->outline = steal_ptr(path);
-	return peer_fetch_outline(&fetching->identity, &fetching->place, field_text(row, "uuid"),
-				  field_text(row, "point"), fetching->outline, &fetching->wait,
-				  &fetching->remote.outline, &why) == 0 ||
-	       site_refuse(ret_error, "not-ready", "%s cannot be fetched: %s",
-			   field_text(row, "point"), buf_str(&why));
+		return backup_fail(why, -ENOSPC, "%s cannot be created: %s", path, strerror(errno));
+	r = peer_fetch_outline(&fetching->identity, &fetching->place, field_text(row, "uuid"),
+			       field_text(row, "point"), path, &fetching->wait,
+			       &fetching->remote.outline, why);
+	if (r < 0)
+		backup_discard(path, NULL);
+	else
+		fetching->outline = steal_ptr(path);
+	return r == -EDQUOT ? -ENOSPC : r;
+}
+
+/* The volume comes second, so that a plan or a refused restore normally leaves it untouched. */
+static bool fetch_outline(struct fetching *fetching, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *volume = file_path_above(fetching->directory);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	int r = fetch_outline_to(fetching, getenv("TMPDIR") ?: "/tmp", &why);
+
+	if (r == -ENOSPC) {
+		buf_reset(&why);
+		r = fetch_outline_to(fetching, volume, &why);
+	}
+	return r == 0 || site_refuse(ret_error, "not-ready", "%s cannot be fetched: %s",
+				     field_text(fetching->row, "point"), buf_str(&why));
 }
 
 static bool fetch(struct restore_remote *remote, struct ctl *ctl, struct ctl_error *ret_error)

@@ -88,7 +88,12 @@ with_tmp() { lab exec n1 env TMPDIR="$1" clusterctl vm backup restore $name --va
 refused 1 'already named local' with_tmp "$(disk_of $name vdb | sed "s,/$name/.*,,")/tmp" --as local
 equal "a file beside that directory" damage "$(head -c 6 "$lab_dir/shared/tmp/${point#*/}/vdb.qcow2" | tr -cd '[:alpha:]')"
 rm -r "$lab_dir/shared/tmp"
-equal "what was fetched for these" "" "$(find "$lab_dir/shared" "$vault" -name '.from-vault*')"
+done_ lab exec n1 sh -c 'mkdir /var/full && mount -t tmpfs -o size=4k full /var/full && echo >/var/full/file'
+for unusable in /var/full /var/missing; do
+	done_ with_tmp $unusable --as fetched --plan
+done
+done_ lab exec n1 umount /var/full
+equal "what was fetched for these" "" "$(find "$lab_dir/shared" "$vault" -name '.from-vault*' -o -name '.clusterctl-*')"
 # The vault repairs the key slot of its own image, for which it needs no key.
 slot=$(lab exec vault grep -abo -m 1 LUKS "$held/$point/vdb.qcow2" | sed -n '1s/:.*//p')
 done_ lab exec vault dd if=/dev/zero of="$held/$point/vdb.qcow2" bs=1 count=16 seek=$((slot + 8192)) conv=notrunc
