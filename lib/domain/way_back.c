@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "domain/way_back.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/mem.h"
@@ -115,7 +116,7 @@ static void add_later_disk(struct hardware *former, const xmlNode *from)
 	char target[HARDWARE_TARGET_SIZE] = "";
 	xmlNode *disk;
 
-	strncat(target, taken, sizeof(target) - 1);
+	snprintf(target, sizeof(target), "%.*s", (int)sizeof(target) - 1, taken);
 	while (edit_find_device(former, WIRE__DOM_CHANGE__KIND__DISK, target) &&
 	       domain_edit_next_target(target))
 		;
