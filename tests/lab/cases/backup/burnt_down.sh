@@ -34,7 +34,7 @@ node_names() { ctl node list --json | field '" ".join(sorted(n["name"] for n in 
 nodes_are() { [[ $(node_names) == "$1" ]]; }
 
 add_idle() { # NAME
-	"$lab_home/guest/stepper" "$lab_dir/shared" "$1" "$steps_address" 9 >"$scratch/$1.xml"
+	"$lab_home/guest/stepper" "$lab_dir/shared" "$1" >"$scratch/$1.xml"
 	done_ ctl vm add - --stopped <"$scratch/$1.xml"
 }
 

@@ -45,7 +45,7 @@ cluster=$(ctl peer token --json | field 'd["name"]') token=$(ctl peer token --js
 said=$(lab exec vault clusterd-vault setup --directory /var/held --days 1 --accept "$cluster=$token")
 done_ lab exec vault systemctl enable --now clusterd-vault
 type_peer_add "$said"
-"$lab_home/guest/stepper" "$lab_dir/shared" $name "$steps_address" 9 |
+"$lab_home/guest/stepper" "$lab_dir/shared" $name |
 	sed "s|</devices>|<graphics type='vnc'><listen type='none'/></graphics>&|" >"$scratch/$name.xml"
 done_ ctl vm add - --set owners=n1 <"$scratch/$name.xml"
 done_ ctl vm backup encrypt --secret-stdin <<<"$passphrase"
