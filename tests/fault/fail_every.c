@@ -481,6 +481,15 @@ static void try_new_keys(void)
 	ask(report);
 }
 
+static void tell_of_half_dead_nodes(void)
+{
+	ask("{'feature_raise': {'level': 4}}");
+	ask("{'objections': {'list': [{'vm': 1, 'why': 'no'}]}}");
+	ask("{'objections': {}}");
+	ask("{'disk_failure': {'hangs': true}}");
+	ask("{'disk_failure': {}}");
+}
+
 static void tell_story(void)
 {
 	_cleanup_(freep) char *live = NULL, *needs = NULL;
@@ -611,6 +620,7 @@ static void tell_story(void)
 	try_new_keys();
 	choose_witness();
 	ask("{'node_stranded': {'node': 2}}");
+	tell_of_half_dead_nodes();
 }
 
 /* Kinds of commands that the story must have; two are written before there is a core. */
