@@ -268,7 +268,7 @@ static void mend_blocks(struct mending *work, struct buf *entries)
 	}
 }
 
-/* What has hit a header may have hit more, so only the sums can tell that the image is whole. */
+/* Damage to a header may reach further, so only the sums can tell that the image is whole. */
 static void check_repaired(const struct backup_point *point, const char *name,
 			   const struct backup_progress *progress, struct buf *text)
 {

@@ -18,7 +18,7 @@
  */
 void backup_headers_save(const struct backup_point *point, const struct backup_progress *progress);
 
-/* What is done about a damaged header. */
+/* The ways to deal with a damaged header. */
 enum {
 	/*
 	 * The copy is written to the image, if the store allows that. The image counts as damaged

@@ -23,7 +23,7 @@ struct found_point {
 /* -ESTALE: its removal has changed or taken an image, which is no damage. That replaces `why`. */
 int refuse_merged_point(const struct backup_point *point, struct buf *why);
 
-/* What a reader does about a removal of points. Only the retention of a backup gives way. */
+/* A reader's rank against a removal of points. Only the retention of a backup gives way. */
 enum reader_rank {
 	READER_WAITS_BRIEFLY, /* a minute at most, because other VMs wait for their turn */
 	READER_WAITS,

@@ -93,7 +93,7 @@ static bool is_tried(const Wire__Node *self, const Wire__Vm *vm)
 
 /* ---------------------------------------------------------------- the report */
 
-/* What an earlier daemon has put on record holds until this one knows better. */
+/* An objection that an earlier daemon has recorded holds until this one has a verdict. */
 static bool find_objection(const struct trial_rounds *rounds, const Wire__Node *self,
 			   const Wire__Vm *vm, Wire__Objection *ret)
 {
