@@ -193,12 +193,15 @@ goes_on "$to"
 
 note "libvirtd dies while it ends QEMU"
 hold_draft
-signal STOP "$qemu"
+# QEMU must answer until then, because the agent may have been stopped just before its last call to the monitor.
+lab exec "$from" /usr/bin/python3 "$lab_home/lib/hold_signal.py" "$qemu" TERM >"$scratch/held" &
+holder=$!
+until_true "QEMU is watched" grep armed "$scratch/held"
 signal CONT "$agent"
-is_told_to_end() { lab exec "$from" grep -E '^ShdPnd:.*[4-7c-f]...$' "/proc/$qemu/status" || no_qemu "$from" $name; }
-until_true "QEMU is told to end" is_told_to_end
+until_true "QEMU is told to end" grep held "$scratch/held"
 signal KILL "$libvirtd"
 goes_on "$to"
+done_ wait $holder
 
 note "the guest runs on after a complete draft, and dies with the agent: it boots from its disks"
 hold_draft
