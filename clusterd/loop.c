@@ -15,6 +15,7 @@
 #include <systemd/sd-daemon.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/signs_of_life.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/log.h"
 #include "clusterd/peers.h"
@@ -207,6 +208,7 @@ static const char *event_name(enum event_kind kind)
 		[EVENT_CLIENT] = "client",
 		[EVENT_LEAVE] = "leave",
 		[EVENT_LOAD_SEEDS] = "load-seeds",
+		[EVENT_SIGN_OF_LIFE] = "sign-of-life",
 	};
 
 	return kind < ARRAY_SIZE(names) ? names[kind] : "unknown";
@@ -436,6 +438,17 @@ static void on_watchdog(void *context)
 			  loop);
 }
 
+static void on_sign_of_life(void *context)
+{
+	struct loop *loop = context;
+	struct event event = { .kind = EVENT_SIGN_OF_LIFE };
+
+	runtime_timer_fired(&loop->life_timer);
+	runtime_timer_arm(&loop->runtime, &loop->life_timer, SIGN_OF_LIFE_MS, on_sign_of_life,
+			  loop);
+	on_event(loop, &event);
+}
+
 static void on_running(void *context)
 {
 	struct loop *loop = context;
@@ -466,6 +479,8 @@ static void watch_service(struct loop *loop)
 	uint64_t usec = 0;
 
 	runtime_timer_arm(&loop->runtime, &loop->running_timer, 0, on_running, loop);
+	runtime_timer_arm(&loop->runtime, &loop->life_timer, SIGN_OF_LIFE_MS, on_sign_of_life,
+			  loop);
 	if (sd_watchdog_enabled(0, &usec) <= 0)
 		return;
 	loop->watchdog_ms = usec / 2000;

@@ -47,7 +47,7 @@ struct loop {
 	uint64_t boot_id, durable;
 	bool stepping, leaving, ended, damaged;
 	int exit;
-	struct runtime_timer leave_timer, watchdog_timer, running_timer, settle_timer;
+	struct runtime_timer leave_timer, watchdog_timer, running_timer, settle_timer, life_timer;
 	struct {
 		struct runtime_timer timer;
 		uint64_t submitted;	/* the last batch of writes */

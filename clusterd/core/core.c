@@ -228,7 +228,8 @@ static void on_event(struct core *core, const struct event *event, struct update
 		replica_view(core->replica, event, update);
 		break;
 	case EVENT_FRAME:
-		if (!broadcast_hear(core, &event->frame))
+		if (!signs_of_life_hear(core, &event->frame, update) &&
+		    !broadcast_hear(core, &event->frame))
 			replica_frame(core->replica, event, update);
 		break;
 	case EVENT_PERSISTED:
@@ -253,6 +254,9 @@ static void on_event(struct core *core, const struct event *event, struct update
 		break;
 	case EVENT_LOAD_SEEDS:
 		seed_loads(core, &event->seeds);
+		break;
+	case EVENT_SIGN_OF_LIFE:
+		signs_of_life_send(core, update);
 		break;
 	case EVENT_LEAVE:
 		if (!core->leave_ms)

@@ -13,6 +13,7 @@
 #include "clusterd/core/log/replica.h"
 #include "clusterd/core/placement/load_reports.h"
 #include "clusterd/core/reconcile_queue.h"
+#include "clusterd/core/signs_of_life.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/write_behind.h"
 #include "clusterd/core/witness/contest.h"
@@ -58,6 +59,7 @@ struct core {
 	struct idmap checks;		/* the same, with the last check (vm/way_on.h) */
 	struct idmap jobs;		/* by operation: struct job_report */
 	struct loads loads;
+	struct signs_of_life signs;
 	struct digest_vote digests;
 	struct reconcile_queue queue;
 	struct two_node_fence two_node;

@@ -27,6 +27,7 @@ enum event_kind {
 	EVENT_CLIENT,		/* an operator asks for a change */
 	EVENT_LEAVE,		/* the daemon is asked to stop: leave cleanly */
 	EVENT_LOAD_SEEDS,	/* the load history was read after a start */
+	EVENT_SIGN_OF_LIFE,	/* it is time to send one (signs_of_life.h) */
 };
 
 /* The group's members, and the nodes whose corosync is in the totem ring; both ascending. */

@@ -41,6 +41,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/balance/pressure_signs.c \
 	%D%/balance/pressure_words.c \
 	%D%/broadcast.c \
+	%D%/signs_of_life.c \
+	%D%/signs_of_life.h \
 	%D%/cluster/halt_deadline.h \
 	%D%/core.c \
 	%D%/core.h \
@@ -554,6 +556,8 @@ tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(L
 unit_tests += tests/unit/clusterd/core/volume/test_mark
 unit_tests += tests/unit/clusterd/core/fencing/test_ordered_off
 tests_unit_clusterd_core_fencing_test_ordered_off_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/test_signs_of_life
+tests_unit_clusterd_core_test_signs_of_life_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_stranded
 tests_unit_clusterd_core_volume_test_stranded_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/keys/test_rekey

@@ -525,6 +525,13 @@ void world_tick(struct world *world)
 		world_pass_time(world, world_next_deadline(world));
 }
 
+void world_sign_of_life(struct world *world, unsigned node)
+{
+	struct event event = world_event(world, EVENT_SIGN_OF_LIFE);
+
+	world_take(world, node, &event);
+}
+
 bool world_until(struct world *world, const char *text)
 {
 	for (unsigned turns = 0; turns < 200000; turns++) {

@@ -57,6 +57,8 @@ void world_settle(struct world *world, uint64_t idle_ms);
 bool world_step(struct world *world);
 /* One step; if there is nothing to do, time passes until there is. */
 void world_tick(struct world *world);
+/* The timer of that daemon for its sign of life fires; the world has no such timers itself. */
+void world_sign_of_life(struct world *world, unsigned node);
 /* Steps until the story contains the text; false if that never came. */
 bool world_until(struct world *world, const char *text);
 

@@ -336,6 +336,12 @@ void replica_view(struct replica *replica, const struct event *event, struct upd
 		view_change_view(replica, event, update);
 }
 
+void replica_start_round(struct replica *replica, struct update *update)
+{
+	if (!replica->gone && replica->round.open && !replica->round.starting)
+		view_change_start(replica, update);
+}
+
 void replica_persisted(struct replica *replica, const struct event *event, struct update *update)
 {
 	assert(event->persisted < replica->batch);

@@ -155,6 +155,9 @@ int replica_propose(struct replica *replica, const struct buf *command, uint64_t
  */
 void replica_other_is_off(struct replica *replica, uint32_t other, struct update *update);
 
+/* Begins a round although the view is the same, to find out which members still answer. */
+void replica_start_round(struct replica *replica, struct update *update);
+
 /* Whether this node is the holder, by the rule above. */
 bool replica_is_holder(const struct replica *replica);
 
