@@ -84,7 +84,8 @@ void executor_agent_down(struct core *core)
 
 	forget_agent(core);
 	executor->agent_up = false;
-	if (executor->facts) {
+	if (executor->facts && !executor->no_facts_ms) {
+		executor->no_facts_ms = core->now_ms;
 		executor->facts->agent_ok = false;
 		wire_set(&executor->facts->agent_reason, MSG_NODE_VM_AGENT_RESTARTS);
 	}
@@ -182,6 +183,7 @@ static void take_facts(struct core *core, const Wire__NodeFacts *told)
 
 	cpu_keep_facts(facts, before && before->cpu_vendor[0] ? before : self ? self->facts : NULL);
 	core->executor->facts = facts;
+	core->executor->no_facts_ms = 0;
 	wire_free(before);
 }
 

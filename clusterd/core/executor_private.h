@@ -264,6 +264,7 @@ struct executor {
 	Wire__RingTiming ring_timing;	/* from the token watcher; notice_ms 0: none yet */
 	bool whole;			/* facts name the volumes, since the agent came up */
 	uint64_t report_ms;		/* last NodeReport */
+	uint64_t no_facts_ms;		/* since when no agent has reported facts; 0: one has */
 	uint64_t first_ms;		/* when the first one could be made */
 	unsigned starting;		/* start asks under way */
 	bool crowded;			/* so many that another one had to wait */

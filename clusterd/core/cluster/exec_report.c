@@ -9,10 +9,11 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
+#include "messages/half_dead.h"
 #include "messages/message.h"
 #include "wire/message.h"
 
-enum { SELF_REPORT_MS = 1000, FIRST_REPORT_MS = 3000 };
+enum { SELF_REPORT_MS = 1000, FIRST_REPORT_MS = 3000, NO_AGENT_MS = 30000 };
 
 /*
  * A node whose libvirt works is a place for guests, and must not look like one before all that
@@ -87,12 +88,32 @@ static bool keeps_lease_for_reset(const struct core *core, const Wire__Node *sel
 	       self_fence_is_armed(self);
 }
 
+/* The record still has the facts of an earlier daemon, which say that all is well. */
+static void note_missing_agent(struct core *core, const Wire__Node *self, struct update *update)
+{
+	struct executor *executor = core->executor;
+
+	if (!executor->facts && !executor->no_facts_ms)
+		executor->no_facts_ms = core->now_ms;
+	if (!executor->no_facts_ms || !self || !self->facts)
+		return;
+	if (core->now_ms < executor->no_facts_ms + NO_AGENT_MS) {
+		update_wake(update, executor->no_facts_ms + NO_AGENT_MS);
+		return;
+	}
+	if (!executor->facts)
+		executor->facts = wire_dup(&self->facts->base);
+	executor->facts->agent_ok = executor->facts->no_libvirt = false;
+	wire_set(&executor->facts->agent_reason, MSG_HALF_NO_AGENT);
+}
+
 static void report_self(struct core *core, struct update *update)
 {
 	const Wire__Node *self = state_node(core->state, core->node);
 	struct executor *executor = core->executor;
 	Wire__NodeReport report = WIRE__NODE_REPORT__INIT;
 
+	note_missing_agent(core, self, update);
 	if (executor->facts)
 		exec_volumes_there(core, executor->facts);
 	if (executor->facts && executor->ring_timing.notice_ms)
