@@ -11,6 +11,7 @@
 #include "clusterd/control/drain_progress.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/cluster/hardware.h"
+#include "clusterd/core/fencing/half_dead.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/quarantine.h"
@@ -33,10 +34,12 @@
 #include "messages/fence.h"
 #include "messages/half_dead.h"
 #include "messages/judge.h"
+#include "messages/message.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/stuck.h"
 #include "messages/vm.h"
+#include "wire/utf8.h"
 
 /* Longer than any epoch takes to give way to the next one. */
 enum { PASSING_MS = 30000 };
@@ -224,7 +227,7 @@ static void why_quarantined(const struct view_source *source, const Wire__Node *
 	uint64_t left_ms = quarantine_left_ms(node, source->standing.clock_ms);
 	char left[TEXT_QUANTITY_SIZE];
 
-	snprintf(ret_why, size, MSG_NODE_QUARANTINED,
+	snprintf(ret_why, size, node->quarantine->crashes ? MSG_HALF_CRASHES : MSG_NODE_QUARANTINED,
 		 text_format_ms(left, (left_ms + 59999) / 60000 * 60000), node->name);
 }
 
@@ -282,6 +285,21 @@ static void add_way_back(const Wire__Node *node, char *why, size_t size)
 	snprintf(why + len, size - len, MSG_NODE_WAY_BACK, node->name);
 }
 
+static void add_half_dead_fate(const struct view_source *source, const Wire__Node *node, char *why,
+			       size_t size)
+{
+	uint64_t wait_ms = state_setting_number(source->state, SET_FENCE_HALF_DEAD_S) * 1000;
+	_cleanup_(buf_free) struct buf obstacle = { 0 }, whole = { 0 };
+	char time[TEXT_QUANTITY_SIZE];
+
+	if (half_dead_should_fence(source->state, source->busy.loads, source->standing.ring,
+				   source->standing.clock_ms, node, &obstacle))
+		buf_printf(&whole, MSG_HALF_WILL_FENCE, why, text_format_ms(time, wait_ms));
+	else
+		buf_printf(&whole, MSG_HALF_HELD, why, buf_str(&obstacle));
+	snprintf(why, size, "%.*s", (int)wire_text_fit(buf_str(&whole), size - 1), buf_str(&whole));
+}
+
 void derived_node_why(const struct view_source *source, const Wire__Node *node, char *ret_why,
 		      size_t size)
 {
@@ -302,6 +320,8 @@ void derived_node_why(const struct view_source *source, const Wire__Node *node, 
 	if (node->state != WIRE__NODE__STATE__UP &&
 	    node_is_unheard(source->state, (uint32_t)node->id))
 		add_way_back(node, ret_why, size);
+	if (source->standing.open && half_dead_is_watched(source->state, node))
+		add_half_dead_fate(source, node, ret_why, size);
 	if (node->left_out[0] && node->state != WIRE__NODE__STATE__UP)
 		snprintf(ret_why, size, MSG_NODE_TAKES_NO_PART, node->left_out);
 	if (node->rehearsal)
@@ -584,17 +604,35 @@ static void why_lost(const struct view_source *source, const Wire__Node *owner, 
 		snprintf(ret_why, size, MSG_VM_NODE_LOST, owner->name, fencing);
 }
 
+bool derived_daemon_fault(const struct view_source *source, const Wire__Node *node, char *ret_why,
+			  size_t size)
+{
+	const struct core_standing *standing = &source->standing;
+	char room[JUDGE_WHY_SIZE / 4];
+
+	if (node->state != WIRE__NODE__STATE__DAEMON_DOWN)
+		return false;
+	if (node->disk_failure[0])
+		snprintf(ret_why, size, MSG_HALF_VM_DISK_FAILED, node->name, node->name);
+	else if (has_bit(standing->silent, node->id))
+		snprintf(ret_why, size, MSG_HALF_DAEMON_HANGS, node->name,
+			 derived_or_fence(source->state, node, room, sizeof(room)));
+	else
+		return false;
+	return true;
+}
+
 static void why_silent(const struct view_source *source, const Wire__Node *owner, char *ret_why,
 		       size_t size)
 {
+	if (derived_daemon_fault(source, owner, ret_why, size))
+		return;
 	if (owner->state == WIRE__NODE__STATE__LOST)
 		why_lost(source, owner, ret_why, size);
 	else if (owner->state == WIRE__NODE__STATE__UP && source->standing.open)
 		snprintf(ret_why, size, MSG_VM_NODE_NOT_SEEN, owner->name);
 	else if (owner->state == WIRE__NODE__STATE__UP)
 		snprintf(ret_why, size, MSG_VM_NODE_NOT_SEEN_CLOSED, owner->name);
-	else if (owner->state == WIRE__NODE__STATE__DAEMON_DOWN && owner->disk_failure[0])
-		snprintf(ret_why, size, MSG_HALF_VM_DISK_FAILED, owner->name, owner->name);
 	else if (owner->state == WIRE__NODE__STATE__DAEMON_DOWN ||
 		 owner->state == WIRE__NODE__STATE__LEFT)
 		snprintf(ret_why, size, MSG_VM_NODE_WITHOUT_DAEMON, owner->name, owner->reason,
@@ -654,10 +692,14 @@ bool derived_vm_doubt(const struct view_source *source, const Wire__Vm *vm, char
 	char room[JUDGE_WHY_SIZE / 4];
 
 	ret_why[0] = '\0';
-	if (owner && derived_node_here(source, owner) && owner->facts && !owner->facts->agent_ok)
-		snprintf(ret_why, size, MSG_HALF_UNSEEN, owner->name, owner->name,
-			 derived_or_fence(source->state, owner, room, sizeof(room)));
-	return ret_why[0];
+	if (!owner || !derived_node_here(source, owner) || !owner->facts || owner->facts->agent_ok)
+		return false;
+	snprintf(ret_why, size,
+		 message_is(owner->facts->agent_reason, MSG_HALF_NO_AGENT) ? MSG_HALF_VM_NO_AGENT
+									   : MSG_HALF_UNSEEN,
+		 owner->name, owner->name,
+		 derived_or_fence(source->state, owner, room, sizeof(room)));
+	return true;
 }
 
 static void say_turn(const struct view_source *source, const Wire__Vm *vm,

@@ -147,4 +147,8 @@ struct derived_retry {
 bool derived_vm_retry(const struct view_source *source, const Wire__Vm *vm,
 		      struct derived_retry *ret_retry);
 
+/* Says why a node that is daemon-down does not look after its VMs. False: no cause is known. */
+bool derived_daemon_fault(const struct view_source *source, const Wire__Node *node, char *ret_why,
+			  size_t size);
+
 #endif

@@ -719,9 +719,7 @@ static bool is_looked_after(const struct view_source *source, const Wire__Vm *vm
 
 	if (owner->state != WIRE__NODE__STATE__DAEMON_DOWN)
 		return !derived_vm_doubt(source, vm, ret_why, size);
-	if (owner->disk_failure[0])
-		snprintf(ret_why, size, MSG_HALF_VM_DISK_FAILED, owner->name, owner->name);
-	else
+	if (!derived_daemon_fault(source, owner, ret_why, size))
 		snprintf(ret_why, size, MSG_HALF_NO_DAEMON, owner->name, owner->name,
 			 derived_or_fence(source->state, owner, room, sizeof(room)));
 	return false;

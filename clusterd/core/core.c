@@ -474,6 +474,9 @@ void core_standing(const struct core *core, struct core_standing *ret_standing)
 		.ring = standing->ring,
 		.ready = standing->ready_nodes,
 		.left_out = standing->left_out,
+		.silent = standing->open ? standing->members & ~standing->epoch_nodes &
+						   ~standing->left_out
+					 : 0,
 		.alone = standing->open && standing->alone,
 		.agent_ok = executor_agent_ok(core),
 		.disputed = core->digests.disputed ? core->digests.why : NULL,

@@ -106,8 +106,10 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	/* An uplink may have come and gone while nobody looked here. */
 	if (!leader->watching || halt)
 		idmap_free(&leader->outages, free);
-	if (!leader->watching)
+	if (!leader->watching) {
 		leader_stranded_forget(core);
+		leader_half_dead_forget(core);
+	}
 	leader->watching = true;
 	leader_disarm(core, update);
 	leader_vms(core, update);
@@ -123,6 +125,7 @@ static void leader_run_tasks(struct core *core, struct update *update)
 	leader_voters(core, update);
 	leader_witness(core, update);
 	leader_stranded(core, update);
+	leader_half_dead(core, update);
 	leader_leaving(core, update);
 	leader_ring(core, update);
 }

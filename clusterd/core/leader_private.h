@@ -35,6 +35,7 @@ struct watched_node {
 	uint64_t too_old;		/* the proof that is too old for a start; 0 = none */
 	uint64_t proposed_ms;
 	uint64_t drained_ms;		/* that its drain is over was proposed last */
+	uint64_t half_dead_ms;		/* since when it should be powered off for that; 0: not */
 	uint64_t turn, turn_ms;		/* the entry of its step of maintenance, and since when */
 	uint64_t told_ms[BALANCE_TOPICS];	/* of the last such event; 0: there was none */
 };
@@ -203,6 +204,9 @@ void leader_witness(struct core *core, struct update *update);
 void leader_stranded(struct core *core, struct update *update);
 /* Begins the wait for lost volumes anew, because this node has not led all the time. */
 void leader_stranded_forget(struct core *core);
+/* fencing/leader_half_dead.c. The time that a node has been so counts only while one leads. */
+void leader_half_dead(struct core *core, struct update *update);
+void leader_half_dead_forget(struct core *core);
 struct watched_volume *leader_watched_volume(struct core *core, uint64_t id);
 /*
  * Migrates VMs away from a node, live or not at all. targets returns the nodes to which a VM is to

@@ -57,6 +57,9 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/executor_private.h \
 	%D%/fencing/apply_device_call.c \
 	%D%/fencing/apply_ordered_off.c \
+	%D%/fencing/half_dead.c \
+	%D%/fencing/half_dead.h \
+	%D%/fencing/leader_half_dead.c \
 	%D%/fencing/ordered_off.c \
 	%D%/fencing/ordered_off.h \
 	%D%/fencing/exec_stand_by.c \

@@ -126,9 +126,11 @@ static void new_daemon(struct apply *apply, Wire__Node *node, bool same_kernel)
 	/* The node may have got libvirt while it sent no reports. */
 	if (node->facts)
 		node->facts->no_libvirt = false;
-	if (same_kernel && node->boot_id && !node->freeze_ms)
+	if (same_kernel && node->boot_id && !node->freeze_ms) {
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, (uint32_t)node->id,
 				 MSG_NODE_UNCLEAN_RESTART);
+		apply_quarantine_count_crash(apply, node);
+	}
 	node->freeze_ms = 0;
 }
 
@@ -142,6 +144,7 @@ static void take_facts(struct apply *apply, Wire__Node *node, const Wire__NodeFa
 		node->told_agent = true;
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, (uint32_t)node->id,
 				 MSG_NODE_LIBVIRT_LOST, facts->agent_reason);
+		apply_quarantine_count_crash(apply, node);
 	} else if (facts->agent_ok && node->told_agent) {
 		node->told_agent = false;
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id,

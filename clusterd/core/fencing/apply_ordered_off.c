@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The power-off that an administrator orders (ordered_off.h). */
+#include "base/text.h"
 #include "clusterd/core/fencing/disarm.h"
+#include "clusterd/core/fencing/half_dead.h"
 #include "clusterd/core/fencing/ordered_off.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
@@ -54,6 +56,9 @@ static bool may_order(struct apply *apply, const Wire__Node *node, const Wire__F
 			     node->name);
 	else if (node->incarnation != apply->command->fence_test->incarnation)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_ORDERED_BOOTED, node->name);
+	else if (apply->command->fence_test->half_dead &&
+		 !half_dead_is_ripe(apply->state, nodes_up(apply->state), apply->clock_ms, node))
+		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_ORDERED_STALE);
 	else if (going)
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_ORDERED_BUSY, going->name);
 	else if (ordered_off_costs_quorum(apply->state, (uint32_t)node->id, nodes_up(apply->state)))
@@ -72,6 +77,19 @@ static bool may_order(struct apply *apply, const Wire__Node *node, const Wire__F
 	return false;
 }
 
+static void tell_order(struct apply *apply, uint32_t id, const Wire__Fence *fence)
+{
+	uint64_t waited_ms = state_setting_number(apply->state, SET_FENCE_HALF_DEAD_S) * 1000;
+	char time[TEXT_QUANTITY_SIZE];
+
+	if (apply->command->fence_test->half_dead)
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, id, MSG_HALF_BEGUN,
+				 fence->name, text_format_ms(time, waited_ms));
+	else
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, id, MSG_ORDERED_BEGUN,
+				 fence->name, apply->command->who);
+}
+
 void apply_ordered_off(struct apply *apply)
 {
 	uint32_t id = apply->command->fence_test->node;
@@ -88,11 +106,11 @@ void apply_ordered_off(struct apply *apply)
 	op = apply_fence_op(apply, WIRE__OPERATION__KIND__FENCE, id,
 			    choose_caller(apply, fence, id), fence->id, false, apply->command->who);
 	op->ordered = true;
+	op->half_dead = apply->command->fence_test->half_dead;
 	apply->op = op->id;
 	apply_put(apply, op);
 	record_free(op);
-	apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, id, MSG_ORDERED_BEGUN, fence->name,
-			 apply->command->who);
+	tell_order(apply, id, fence);
 	/* The time that a stopped daemon has to return would delay the failover. */
 	if (node->state == WIRE__NODE__STATE__LEFT) {
 		node->freeze_ms = 1;

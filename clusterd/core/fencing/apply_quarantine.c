@@ -3,7 +3,9 @@
 #include "clusterd/core/fencing/quarantine.h"
 
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "messages/fence.h"
+#include "messages/half_dead.h"
 
 bool node_takes_vms(const Wire__Node *node)
 {
@@ -49,24 +51,47 @@ static bool would_be_half(const struct state *state)
 	return 2 * there >= hosts;
 }
 
-void apply_quarantine_judge(struct apply *apply, Wire__Node *node)
+static void begin_quarantine(struct apply *apply, Wire__Node *node, unsigned times, bool crashes)
 {
 	Wire__Quarantine quarantine = WIRE__QUARANTINE__INIT;
-	uint64_t most = state_setting_number(apply->state, SET_NODE_ISOLATIONS);
-	unsigned times = count_isolations(apply, node);
 
-	if (node->witness || node->quarantine || !most || times < most)
-		return;
 	if (would_be_half(apply->state)) {
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, (uint32_t)node->id,
-				 MSG_QUARANTINE_NO_ROOM, times);
+				 crashes ? MSG_HALF_CRASHES_NO_ROOM : MSG_QUARANTINE_NO_ROOM,
+				 times);
 		return;
 	}
 	quarantine.until_ms = apply->clock_ms + QUARANTINE_MS;
 	quarantine.since_ms = apply->command->time_ms;
+	quarantine.crashes = crashes;
 	record_message((ProtobufCMessage **)&node->quarantine, &quarantine.base);
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, (uint32_t)node->id,
-			 MSG_QUARANTINE_BEGUN, times, node->name);
+			 crashes ? MSG_HALF_CRASHES_BEGUN : MSG_QUARANTINE_BEGUN, times,
+			 node->name);
+}
+
+void apply_quarantine_judge(struct apply *apply, Wire__Node *node)
+{
+	uint64_t most = state_setting_number(apply->state, SET_NODE_ISOLATIONS);
+	unsigned times = count_isolations(apply, node);
+
+	if (!node->witness && !node->quarantine && most && times >= most)
+		begin_quarantine(apply, node, times, false);
+}
+
+void apply_quarantine_count_crash(struct apply *apply, Wire__Node *node)
+{
+	uint64_t most = state_setting_number(apply->state, SET_NODE_CRASHES);
+	bool is_in_a_row = apply->clock_ms < node->fault_ms + QUARANTINE_CRASH_GAP_MS;
+
+	if (!apply_has(apply, FEATURE_HALF_DEAD) || node->witness || node->quarantine || !most)
+		return;
+	node->faults = is_in_a_row ? node->faults + 1 : 1;
+	node->fault_ms = apply->clock_ms;
+	if (node->faults < most)
+		return;
+	begin_quarantine(apply, node, node->faults, true);
+	node->faults = 0;
 }
 
 void apply_quarantine_over(struct apply *apply, Wire__Node *node)

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/isolation.h"
+#include "clusterd/core/fencing/half_dead.h"
 #include "clusterd/core/fencing/ordered_off.h"
 #include "clusterd/core/fencing/power_test.h"
 #include "clusterd/core/fencing/wrong_node.h"
@@ -297,6 +298,9 @@ static const char *reason_not_to(const struct core *core, const Wire__Operation 
 		return reason_not_to_try(core, op);
 	if (op->kind != WIRE__OPERATION__KIND__FENCE)
 		return NULL;
+	if (op->half_dead &&
+	    !half_dead_is_ripe(core->state, core->standing.ring, core_clock_ms(core), node))
+		return MSG_ORDERED_STALE;
 	if (op->ordered)
 		return core_clock_ms(core) >= op->clock_ms + CORE_FENCE_ANSWER_MS ||
 				       ordered_off_is_stale(core->state, op, core->standing.ring)

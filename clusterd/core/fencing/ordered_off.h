@@ -3,9 +3,10 @@
 #define CLUSTERD_CORE_FENCING_ORDERED_OFF_H
 
 /*
- * An administrator orders the power-off of a node that is still in the ring. That power-off proves
- * nothing, because the device may control another machine: the node leaves the ring, and is then
- * fenced like any lost node. The operation is done when the node is lost.
+ * An administrator orders the power-off of a node that is still in the ring, or the leader does by
+ * half_dead.h. That power-off proves nothing, because the device may control another machine: the
+ * node leaves the ring, and is then fenced like any lost node. The operation is done when the node
+ * is lost.
  */
 
 #include <stdbool.h>

@@ -9,6 +9,9 @@
  * for two hours, or until an administrator says that it is well (node resume). A VM for which no
  * other node has room starts there: better so than not at all.
  *
+ * The same happens to a node whose daemon, VM agent or libvirt keeps failing (node.crashes): it
+ * looks well between two failures, and would get VMs then.
+ *
  * A drain has nothing to do with it: the end of one leaves the other as it is. No node is put into
  * quarantine if half of the nodes that run VMs would be: then the nodes are not at fault.
  */
@@ -21,6 +24,7 @@
 enum {
 	QUARANTINE_WITHIN_MS = 3600 * 1000,
 	QUARANTINE_MS = 2 * 3600 * 1000,
+	QUARANTINE_CRASH_GAP_MS = 300 * 1000,
 };
 
 /* Is the node given VMs, by the administrator's will and its own past? */

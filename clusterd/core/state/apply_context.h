@@ -239,6 +239,8 @@ void apply_isolation_note(struct apply *apply, const Wire__Node *node);
 
 /* apply_quarantine.c: the node is back, and its incident has ended; or it is trusted again. */
 void apply_quarantine_judge(struct apply *apply, Wire__Node *node);
+/* The same for a node whose daemon, VM agent or libvirt has just failed. */
+void apply_quarantine_count_crash(struct apply *apply, Wire__Node *node);
 void apply_quarantine_over(struct apply *apply, Wire__Node *node);
 
 /* apply_power_test.c, for power_test.h: the device has answered. */

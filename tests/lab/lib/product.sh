@@ -178,6 +178,8 @@ product_register() {
 	product_set fence.after off &
 	# One case after the other cuts off the same node.
 	product_set node.isolations 0 &
+	# Cases kill the same programs again and again. The releases lack this setting.
+	{ ! clusterctl n1 settings get node.crashes >/dev/null 2>&1 || product_set node.crashes 0; } &
 	# The nodes share one machine's processors: none is busier than another.
 	product_set balance.mode off &
 	register_shared &

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the power-off that an administrator orders for a node in the ring. */
+/* Tests the power-off that an administrator or the leader orders for a node in the ring. */
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "messages/half_dead.h"
@@ -146,7 +146,102 @@ static void test_counts_once(void)
 	world_free(world);
 }
 
+/* ---------------------------------------------------------------- by fence.half_dead_s */
+
+static void set_half_dead_s(struct world *world, unsigned via, const char *seconds)
+{
+	Wire__SettingSet set = WIRE__SETTING_SET__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+
+	set.name = (char *)"fence.half_dead_s";
+	set.value = (char *)seconds;
+	command.body_case = WIRE__COMMAND__BODY_SETTING_SET;
+	command.setting_set = &set;
+	world_ask(world, via, &command);
+	CU_ASSERT_EQUAL(world_verdict(world)->code, WIRE__VERDICT__CODE__OK);
+}
+
+static void test_half_dead_only_by_choice(void)
+{
+	static void (*const harms[])(struct world *world, unsigned node) = { world_stop_agent,
+									     world_kill_daemon };
+
+	for (unsigned turn = 0; turn < 2 * ARRAY_SIZE(harms); turn++) {
+		unsigned node = 1 + turn % 2;
+		struct world *world = begin(3, node);
+
+		harms[turn / 2](world, node);
+		pass(world, 600000);
+		CU_ASSERT(world_has_power(world, node));
+		set_half_dead_s(world, 3, "120");
+		pass(world, 110000);
+		CU_ASSERT(world_has_power(world, node));
+		pass(world, 40000);
+		CU_ASSERT(!world_has_power(world, node));
+		CU_ASSERT(world_runs(world, "web") && world_runs(world, "web") != node);
+		CU_ASSERT_EQUAL(world_events(world, 3, MSG_HALF_BEGUN), 1);
+		world_free(world);
+	}
+}
+
+static void test_half_dead_recovers(void)
+{
+	struct world *world = begin(3, 2);
+
+	set_half_dead_s(world, 1, "120");
+	for (unsigned turn = 0; turn < 4; turn++) {
+		world_kill_daemon(world, 2);
+		pass(world, 100000);
+		world_start_daemon(world, 2);
+		pass(world, 10000);
+	}
+	CU_ASSERT(world_has_power(world, 2) && world_runs(world, "web") == 2);
+	world_free(world);
+}
+
+/* The time begins anew when the other node is mended, because this one may be next. */
+static void test_half_dead_not_alone(void)
+{
+	struct world *world = begin(5, 2);
+
+	set_half_dead_s(world, 1, "120");
+	world_stop_agent(world, 2);
+	world_stop_agent(world, 3);
+	pass(world, 600000);
+	world_start_agent(world, 3);
+	pass(world, 110000);
+	CU_ASSERT(world_has_power(world, 2));
+	pass(world, 40000);
+	CU_ASSERT(!world_has_power(world, 2) && world_has_power(world, 3));
+	world_free(world);
+}
+
+static void test_half_dead_spares_guests(void)
+{
+	static const char *const bonds[][2] = { { "owners", "n2" }, { "ha", "no" } };
+
+	for (unsigned turn = 0; turn <= ARRAY_SIZE(bonds); turn++) {
+		struct world *world = begin(3, 2);
+
+		world_add_vm(world, "db", 512);
+		volume_fixture_put(world, "db", 2);
+		if (turn < ARRAY_SIZE(bonds))
+			world_set(world, "db", bonds[turn][0], bonds[turn][1]);
+		else
+			world_set_cluster(world, "fence.budget", "0");
+		set_half_dead_s(world, 1, "120");
+		world_kill_daemon(world, 2);
+		pass(world, 600000);
+		CU_ASSERT(world_has_power(world, 2) && world_runs(world, "db") == 2);
+		world_free(world);
+	}
+}
+
 UNIT_MAIN("clusterd/core/fencing/ordered_off", { "frees the VMs", test_frees_the_vms },
 	  { "refusals", test_refusals }, { "counts once", test_counts_once },
 	  { "a wrong device frees nothing", test_wrong_device_frees_nothing },
-	  { "another node is hit", test_other_node_is_hit })
+	  { "another node is hit", test_other_node_is_hit },
+	  { "a half-dead node is powered off only by choice", test_half_dead_only_by_choice },
+	  { "a half-dead node recovers in time", test_half_dead_recovers },
+	  { "a half-dead node is not the only one", test_half_dead_not_alone },
+	  { "a guest could not restart elsewhere", test_half_dead_spares_guests })

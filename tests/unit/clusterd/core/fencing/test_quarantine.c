@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "clusterd/core/fencing/quarantine.h"
+#include "clusterd/core/state/feature.h"
 #include "messages/fence.h"
+#include "messages/half_dead.h"
 #include "tests/trace/world.h"
 #include "tests/unit/unit.h"
 #include "wire/message.h"
@@ -249,10 +251,43 @@ static void test_disarmed(void)
 	world_free(world);
 }
 
+static void crash(struct world *world, unsigned times, uint64_t gap_ms)
+{
+	for (unsigned i = 0; i < times; i++) {
+		if (i % 2)
+			world_kill_daemon(world, 3);
+		else
+			world_stop_agent(world, 3);
+		world_settle(world, 2000);
+		if (i % 2)
+			world_start_daemon(world, 3);
+		else
+			world_start_agent(world, 3);
+		world_settle(world, gap_ms);
+	}
+}
+
+static void test_crashes(void)
+{
+	struct world *world = begin();
+
+	world_raise_level(world, FEATURE_HALF_DEAD);
+	crash(world, 12, QUARANTINE_CRASH_GAP_MS + MINUTE_MS);
+	crash(world, 9, MINUTE_MS);
+	CU_ASSERT_PTR_NULL(node_of(world, 3)->quarantine);
+	crash(world, 1, MINUTE_MS);
+	CU_ASSERT(node_of(world, 3)->quarantine && node_of(world, 3)->quarantine->crashes);
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_HALF_CRASHES_BEGUN, "times=10"), 1);
+	ask_node(world, "n3", true);
+	crash(world, 9, MINUTE_MS);
+	CU_ASSERT_PTR_NULL(node_of(world, 3)->quarantine);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/fencing/quarantine", { "the third time", test_third_time },
 	  { "no other place", test_no_other_place },
 	  { "seldom", test_seldom }, { "not wanted", test_not_wanted },
 	  { "resumed", test_resumed }, { "restarted", test_restarted },
 	  { "stopped", test_stopped },
 	  { "drained", test_drained }, { "not half", test_not_half },
-	  { "disarmed", test_disarmed })
+	  { "disarmed", test_disarmed }, { "crashes", test_crashes })
