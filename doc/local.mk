@@ -34,6 +34,7 @@ dist_doc_DATA += %D%/install.md %D%/first-cluster.md %D%/coming-from.md %D%/impo
 dist_doc_DATA += %D%/fencing.md %D%/self-fencing.md %D%/storage.md %D%/migration.md %D%/placement.md %D%/maintenance.md
 dist_doc_DATA += %D%/survives.md
 dist_doc_DATA += %D%/vm-spec.md %D%/vm-definitions.md %D%/known-limits.md %D%/images.md
+dist_doc_DATA += %D%/partial-failures.md
 dist_doc_DATA += %D%/templates.md %D%/vm-snapshots.md %D%/disk-move.md %D%/guest-states.md %D%/windows.md
 dist_doc_DATA += %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md %D%/vault.md %D%/second-site.md
 dist_doc_DATA += %D%/console.md %D%/operations.md %D%/monitoring.md %D%/api.md %D%/validate.md %D%/security.md
