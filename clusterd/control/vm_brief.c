@@ -59,7 +59,7 @@ static bool guest_runs(const struct view_source *source, const Wire__Vm *vm)
 static const struct view_field watched_fields[] = {
 	{ "id" }, { "name" }, { "state" }, { "last_known" }, { "wanted" }, { "owner_name" },
 	{ "from_name" }, { "to_name" }, { "op" }, { "tags" }, { "is_template" }, { "unmanaged" },
-	{ "seen_reason" }, { "tries" }, { "pending_restart" },
+	{ "seen_reason" }, { "tries" }, { "pending_restart" }, { "doubt" },
 	{ "detail", TEXT, "the detail that `clusterctl vm list` shows for it", view_added },
 	{ "memory_mib", NUMBER, "its current memory", view_added },
 	{ "vcpus", NUMBER, "its current number of vCPUs", view_added },
@@ -218,6 +218,8 @@ uint64_t vm_brief_digest(const struct view_source *source, const Wire__Vm *vm)
 	digest = add_text(digest, text);
 	derived_vm_detail(source, vm, text, sizeof(text));
 	digest = add_text(digest, text);
+	if (derived_vm_doubt(source, vm, text, sizeof(text)))
+		digest = add_text(digest, text);
 	if (view_guest_hangs(source, vm, text, sizeof(text)))
 		digest = add_text(digest, text);
 	if (derived_vm_retry(source, vm, &retry))

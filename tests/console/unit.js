@@ -98,6 +98,7 @@ for (const [words, value, args, options, name, yes] of [
   ["vm backup remove", null, ["a", "2026"], {}, "", ["--yes"]],
   ["vm backup remove", null, ["a"], { all: true }, "a", ["--yes"]],
   ["replica failover", "VM", ["a"], {}, "a", ["--yes=a"]],
+  ["node fence", "", ["n2"], {}, "n2", ["--yes"]],
   ["validate", "NODE", [], {}, "", []],
   ["validate", "NODE", [], { switch: "n3" }, "n3", ["--yes=n3"]],
 ]) test(`the confirmation of ${words} ${Object.keys(options)}`, () => {

@@ -22,6 +22,8 @@ export interface BriefVm {
   unmanaged: boolean;
   backup_ms: number;
   // A daemon that has not been upgraded yet lacks the rest.
+  /** Why the state may be outdated, or "". */
+  doubt?: string;
   addresses?: string[];
   os?: string;
   started_ms?: number;

@@ -19,6 +19,7 @@ const DANGEROUS_OPTIONS = [
 const isLun = (name: string) => !["dir", "nfs"].includes(named(model.volumes, name)?.driver ?? "");
 
 const NAMES: Record<string, ((args: string[], options: Options) => string | boolean | undefined) | undefined> = {
+  "node fence": ([name]) => name,
   "vm accept": ([name], options) => options["not-running"] && name,
   "vm apply": ([name], options) => options["delete-disks"] && name,
   "vm remove": ([name], options) => options["with-disks"] && name,

@@ -8,7 +8,7 @@ import { model } from "../lib/model";
 import { bytes, count, duration, joined, mib, percent, sum } from "../lib/words";
 import { Badge, Link, Meter, type Tone, toneOf } from "./parts";
 
-export const vmState = (vm: BriefVm): string => (vm.is_template ? "template" : vm.state);
+export const vmState = (vm: BriefVm): string => (vm.is_template ? "template" : vm.doubt ? `${vm.state}?` : vm.state);
 export const isExposed = (vm: BriefVm): boolean => vm.state === "running" && vm.protection === "no";
 export const vmTone = (vm: BriefVm): Tone => (isExposed(vm) ? "warn" : toneOf(vm.state));
 

@@ -144,6 +144,7 @@ export function VmView({ vm, tab }: { vm: BriefVm; tab: string }) {
         <VmProgress vm={vm} />
       </Heading>
       {!isAboutEdit && <Notice tone={vm.op ? "busy" : "warn"}>{vm.detail}</Notice>}
+      <Notice tone="warn">{vm.doubt}</Notice>
       {whole && <Questions vm={whole} isHeldUp={Boolean(vm.detail)} />}
       {whole?.pending && vm.state !== "stopped" && <PendingEdit vm={whole} />}
       {whole?.warnings
