@@ -64,10 +64,22 @@ cause domain/east 'goes-on 0 1'
 
 note "the rooms lose each other, and both still reach the witness"
 bring_to east n1
+# Corosync may finish a ring now and then. With the BMCs, chance would decide which room is powered off in that moment.
+for node in n1 n2 n3 n4; do lab bmc $node cut; done
 route_between_rooms add
+has_noticed() { { ctl_on "$1" status || true; } | tee /dev/stderr | grep -E '^CRITICAL|node n. is lost' >/dev/null; } # NODE
+for node in n1 n3; do until_true "$node has noticed" has_noticed $node; done
+
+note "the administrator keeps one room from the witness, as the manual says"
+route_to_witness() { # add|del
+	for node in 3 4; do lab exec n5 ip route "$1" blackhole 10.77.0.$node/32; done
+}
+route_to_witness add
 room_of() { echo $((($(ctl_on n5 vm show "$1" --json | field 'd["owner"]') + 1) / 2)); }
 are_in_one_room() { via=n5 runs east && via=n5 runs west && [[ $(room_of east) == "$(room_of west)" ]]; }
 until_true "both guests run in one room" are_in_one_room
+route_to_witness del
 route_between_rooms del
+for node in n1 n2 n3 n4; do lab bmc $node join; done
 until_true "all are up" all_are_on_and_up
 done_ ctl settings set fence.self no
