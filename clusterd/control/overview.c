@@ -52,7 +52,7 @@ static uint64_t cause_of(const struct read_source *source)
 
 	core_standing(source->core, &is);
 	return digest_bytes((const uint64_t[]){ is.index, is.epoch, is.open, is.members, is.ring,
-						is.ready, is.disputed != NULL },
+						is.ready, is.disputed || is.stalled },
 			    7 * sizeof(uint64_t));
 }
 

@@ -20,6 +20,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/verify.h"
 #include "messages/cluster.h"
+#include "messages/half_dead.h"
 #include "wire/command.h"
 #include "wire/message.h"
 
@@ -480,6 +481,7 @@ void core_standing(const struct core *core, struct core_standing *ret_standing)
 		.alone = standing->open && standing->alone,
 		.agent_ok = executor_agent_ok(core),
 		.disputed = core->digests.disputed ? core->digests.why : NULL,
+		.stalled = signs_of_life_are_stalled(core) ? MSG_HALF_RING_STALLED : NULL,
 		.lease = standing->open ? NULL : exec_lease_in_words(core),
 		.outside = core->outside[0] ? core->outside : NULL,
 		.name = own_name(core),

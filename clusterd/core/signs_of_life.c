@@ -11,10 +11,17 @@ void signs_of_life_send(struct core *core, struct update *update)
 	struct buf frame = { 0 };
 
 	if (core_frame_header(core, FRAME_PROGRESS, &header) &&
-	    frame_encode(&header, &sign.base, &frame) == 0)
+	    frame_encode(&header, &sign.base, &frame) == 0) {
 		update_frame(update, &frame);
-	else
+		core->signs.undelivered++;
+	} else {
 		buf_free(&frame);
+	}
+}
+
+bool signs_of_life_are_stalled(const struct core *core)
+{
+	return core->standing.open && core->signs.undelivered >= SIGNS_UNDELIVERED_MAX;
 }
 
 static void count_silence(struct core *core, struct update *update)
@@ -41,6 +48,8 @@ bool signs_of_life_hear(struct core *core, const struct event_frame *frame, stru
 {
 	const Wire__Progress *progress = (const Wire__Progress *)(const void *)frame->body;
 
+	if (frame->sender == core->node)
+		core->signs.undelivered = 0;
 	if (frame->header->type != FRAME_PROGRESS || progress->domain || progress->operation)
 		return false;
 	if (frame->sender < 1 || frame->sender > REPLICA_NODE_MAX ||

@@ -20,6 +20,7 @@ struct core_standing {
 	bool alone;			/* the epoch is without the other of two voters */
 	bool agent_ok;
 	const char *disputed;		/* copies of the state differ: a sentence; NULL: no */
+	const char *stalled;		/* Corosync delivers nothing: a sentence; NULL: it does */
 	const char *lease;		/* what becomes of its VMs without a majority; or NULL */
 	const char *outside;		/* this node is not of the cluster: a sentence; or NULL */
 	const char *name;		/* of this node, or when it was removed; "": none */

@@ -173,6 +173,9 @@ static void judge_quorum(struct health_check *health_check, const json_t *status
 			     field_number(quorum, "present"),
 			     json_array_size(json_object_get(quorum, "voters")),
 			     field_number(quorum, "needed"), *why ? "; " : "", why);
+	else if (*field_text(standing, "stalled"))
+		health_found(health_check, STATUS_CRITICAL, "cluster", "%s",
+			     field_text(standing, "stalled"));
 	else if (*field_text(standing, "disputed"))
 		health_found(health_check, STATUS_CRITICAL, "cluster", "%s",
 			     field_text(standing, "disputed"));

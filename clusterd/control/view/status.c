@@ -225,6 +225,7 @@ static const struct view_field standing_fields[] = {
 	{ "committed", NUMBER, "the last log entry that is committed" },
 	{ "agent_ok", BOOLEAN, "libvirt answers on the node" },
 	{ "disputed", TEXT, "a warning if the records differ between nodes" },
+	{ "stalled", TEXT, "a warning if Corosync delivers no messages to the node" },
 	{ "outside", TEXT, "an explanation if the node is not in the cluster" },
 	{ "lease", TEXT,
 	  "with `fence.self` and without quorum: whether the node's VMs are still running or were "
@@ -247,6 +248,7 @@ static json_t *status_standing(const struct view *view)
 	view_set_number(json, "committed", standing->committed);
 	view_set_bool(json, "agent_ok", standing->agent_ok);
 	view_set_text(json, "disputed", standing->disputed);
+	view_set_text(json, "stalled", standing->stalled);
 	view_set_text(json, "outside", standing->outside);
 	view_set_text(json, "lease", standing->lease);
 	return json;

@@ -282,6 +282,9 @@ static void test_cases(void)
 		{ "copies differ", DISPUTED,
 		  "{\"standing\": {\"open\": true, \"disputed\": \"they differ\"}}",
 		  NULL, NULL, STATUS_CRITICAL, "CRITICAL: they differ" },
+		{ "ring stalled", DISPUTED,
+		  "{\"standing\": {\"open\": true, \"stalled\": \"no messages\"}}",
+		  NULL, NULL, STATUS_CRITICAL, "CRITICAL: no messages" },
 		{ "no cluster", NO_QUORUM, "{\"cluster\": null}", NULL, NULL, STATUS_CRITICAL,
 		  "CRITICAL: this node has not found a cluster yet: start clusterd on the nodes of "
 		  "an existing cluster, or create one with clusterd --init" },

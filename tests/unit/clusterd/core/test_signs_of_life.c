@@ -82,6 +82,29 @@ static void test_no_round_without_cause(void)
 	world_free(world);
 }
 
+static bool is_stalled(struct world *world, unsigned node)
+{
+	struct core_standing standing;
+
+	core_standing(world_core(world, node), &standing);
+	return standing.stalled;
+}
+
+static void test_stall_is_reported(void)
+{
+	struct world *world = world_new(NODES);
+
+	world_lag(world, 2, 60000);
+	pass(world, 20000, ALL);
+	CU_ASSERT(!is_stalled(world, 2));
+	pass(world, 10000, ALL);
+	CU_ASSERT(is_stalled(world, 2) && !is_stalled(world, 1));
+	pass(world, 40000, ALL);
+	CU_ASSERT(!is_stalled(world, 2));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/signs_of_life", { "a hang is noticed", test_hang_is_noticed },
 	  { "an older version is not missed", test_older_version_is_not_missed },
-	  { "no round without a cause", test_no_round_without_cause })
+	  { "no round without a cause", test_no_round_without_cause },
+	  { "a stall of Corosync is reported", test_stall_is_reported })
