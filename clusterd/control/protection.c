@@ -7,7 +7,7 @@
 #include "base/cleanup.h"
 #include "clusterd/control/vm_faults.h"
 #include "clusterd/core/placement/admission.h"
-#include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/lost_files.h"
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/fencing/disarm.h"
@@ -423,18 +423,6 @@ static bool is_kind(const Wire__Disk *disk, const char *kind)
 	return strcmp(disk->kind, kind) == 0;
 }
 
-/*
- * A file that no volume vouches for, by its path or by libvirt's pool and volume: another node may
- * have one of that name, but not what the guest wrote into this one. Nodes report whether they have
- * read-only files.
- */
-static bool is_stray(const struct state *state, const Wire__Disk *disk)
-{
-	return disk->source[0] && !disk->readonly &&
-	       (is_kind(disk, "file") || is_kind(disk, "dir") || is_kind(disk, "volume")) &&
-	       !volume_of_path(state, disk->source);
-}
-
 static bool has_passing_name(const struct state *state, const Wire__Disk *disk)
 {
 	return domain_path_is_passing(disk->source) && !disk->cdrom;
@@ -459,33 +447,6 @@ static bool is_cached(const struct state *state, const Wire__Disk *disk)
 	       strcmp(disk->cache, "none") != 0 && strcmp(disk->cache, "directsync") != 0;
 }
 
-static bool has_all_disks(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
-			  size_t size)
-{
-	const struct vm_load *load = derived_vm_load(source, vm);
-
-	for (size_t i = 0; vm->essence && i < vm->essence->n_disks; i++) {
-		const Wire__Disk *disk = vm->essence->disks[i];
-
-		if (!is_stray(source->state, disk))
-			continue;
-		snprintf(ret_why, size,
-			 is_kind(disk, "volume") ? MSG_PROTECT_DISK_POOLED
-						 : MSG_PROTECT_DISK_ELSEWHERE,
-			 disk->target);
-		return false;
-	}
-	if (vm_faults_stop_restart(source->state, vm, ret_why, size) ||
-	    needed_files_outside(source->state, vm, ret_why, size))
-		return false;
-	/* Only the VM's node sees where a path on a volume really leads. */
-	if (load && load->told && load->told->own_disk) {
-		snprintf(ret_why, size, "%s", MSG_PROTECT_DISK_LINKED);
-		return false;
-	}
-	return true;
-}
-
 /* A record is not to be filled with what stands in it already. */
 enum { DISKS_NAMED = 3 };
 
@@ -493,7 +454,7 @@ static const struct advice {
 	bool (*is_about)(const struct state *state, const Wire__Disk *disk);
 	const char *of_one, *of_many;
 } advices[PROTECT_ADVICES] = {
-	{ is_stray, MSG_PROTECT_STRAY, MSG_PROTECT_STRAYS },
+	{ disk_is_stray, MSG_PROTECT_STRAY, MSG_PROTECT_STRAYS },
 	{ is_device, MSG_PROTECT_DEVICE, MSG_PROTECT_DEVICES },
 	{ is_cached, MSG_PROTECT_CACHED, MSG_PROTECT_CACHED_MANY },
 	{ has_passing_name, MSG_PROTECT_PASSING, MSG_PROTECT_PASSING_MANY },
@@ -704,7 +665,7 @@ enum protection protect_judge_restart(const struct view_source *source, const Wi
 		snprintf(ret_why, size, MSG_PROTECT_NETWORK_DISK, node->name, node->name);
 		return NOT_PROTECTED;
 	}
-	if (!has_all_disks(source, vm, ret_why, size) ||
+	if (lost_files_elsewhere(source->state, derived_vm_load(source, vm), vm, ret_why, size) ||
 	    affinity_has_rival_partner(source->state, vm, ret_why, size) ||
 	    !has_failover_target(source, vm, ret_why, size))
 		return NOT_PROTECTED;

@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/lost_files.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
@@ -15,7 +15,6 @@
 #include "clusterd/core/vm/objections.h"
 #include "clusterd/core/vm/pins.h"
 #include "clusterd/core/vm/revision.h"
-#include "domain/boot_medium.h"
 #include "domain/pinned_cpus.h"
 #include "messages/arbiter.h"
 #include "messages/judge.h"
@@ -99,59 +98,6 @@ json_t *vm_faults_of_tuning(const struct view *view)
 }
 
 /* ---------------------------------------------------------------- files */
-
-enum gravity { ONLY_WARNS, IS_PROBLEM, STOPS_RESTART };
-
-static enum gravity say_medium(const Wire__Vm *vm, const Wire__NeededFile *note, char *ret,
-			       size_t size)
-{
-	bool is_next = note->use != WIRE__NEEDED_FILE__USE__RUNNING;
-
-	if (is_next && boot_medium_is_seed(note->path)) {
-		record_linef(ret, size, MSG_FILE_NO_SEED, note->path);
-		return IS_PROBLEM;
-	}
-	if (is_next && boot_medium_is_only(vm->xml, note->path)) {
-		record_linef(ret, size, MSG_FILE_NO_BOOT_MEDIUM, note->path);
-		return STOPS_RESTART;
-	}
-	record_linef(ret, size, MSG_FILE_NO_MEDIUM, note->path);
-	return ONLY_WARNS;
-}
-
-static enum gravity say_loss_of(const Wire__Vm *vm, const Wire__NeededFile *note,
-				const Wire__Node *by, char *ret, size_t size)
-{
-	bool is_open = vm->n_maybe && note->role != WIRE__NEEDED_FILE__ROLE__BOOT &&
-		       note->use != WIRE__NEEDED_FILE__USE__NEXT_START;
-	char loss[WIRE_TEXT_MAX];
-
-	if (note->role == WIRE__NEEDED_FILE__ROLE__MEDIUM)
-		return say_medium(vm, note, ret, size);
-	if (note->role == WIRE__NEEDED_FILE__ROLE__STATE) {
-		record_linef(ret, size,
-			     boot_medium_is_variables(vm->xml, note->path) ? MSG_FILE_NO_VARIABLES
-									   : MSG_FILE_NO_STATE,
-			     note->path);
-	} else {
-		needed_note_say_loss(note, by, loss, sizeof(loss));
-		record_linef(ret, size, is_open ? MSG_FILE_ADVICE_OPEN : MSG_FILE_ADVICE, loss);
-	}
-	return note->use == WIRE__NEEDED_FILE__USE__RUNNING ? IS_PROBLEM : STOPS_RESTART;
-}
-
-/* The sentence about the first loss that is at least so grave; false: there is none. */
-static bool next_loss(struct needed_notes *notes, enum gravity least, char *ret, size_t size)
-{
-	const Wire__NeededFile *note;
-	const Wire__Node *by;
-
-	while ((note = needed_notes_next(notes, &by)))
-		if (needed_note_is_loss(notes->state, notes->vm, note, by) &&
-		    say_loss_of(notes->vm, note, by, ret, size) >= least)
-			return true;
-	return false;
-}
 
 static uint64_t nodes_numbered(const uint32_t *ids, size_t n)
 {
@@ -254,27 +200,13 @@ void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
 	struct needed_notes notes = needed_notes_of(state, vm);
 	char text[JUDGE_WHY_SIZE];
 
-	while (next_loss(&notes, ONLY_WARNS, text, sizeof(text)))
+	while (lost_files_next(&notes, ONLY_WARNS, text, sizeof(text)))
 		json_array_append_new(list, view_text(text));
 	if (!vm->no_ha && needed_files_outside(state, vm, text, sizeof(text)))
 		json_array_append_new(list, view_text(text));
 	warn_of_definition(state, vm, list);
 	if (preference)
 		json_array_append_new(list, view_text(preference));
-}
-
-bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,
-			    size_t size)
-{
-	const Wire__Node *by = needed_files_unlisted(state, vm);
-	struct needed_notes notes = needed_notes_of(state, vm);
-
-	if (needed_files_lost(state, vm, NEEDED_TO_START, ret_why, size) ||
-	    next_loss(&notes, STOPS_RESTART, ret_why, size))
-		return true;
-	if (by)
-		record_linef(ret_why, size, MSG_FILE_UNLISTED, by->name);
-	return by;
 }
 
 json_t *vm_faults_of_files(const struct view *view)
@@ -291,7 +223,7 @@ json_t *vm_faults_of_files(const struct view *view)
 		_cleanup_(freep) char *reason = NULL;
 		char text[JUDGE_WHY_SIZE];
 
-		if (!next_loss(&notes, IS_PROBLEM, text, sizeof(text)) || ++n > FAULTS_MAX)
+		if (!lost_files_next(&notes, IS_PROBLEM, text, sizeof(text)) || ++n > FAULTS_MAX)
 			continue;
 		reason = mem_printf(MSG_FILE_PROBLEM, vm->name, text);
 		add_fault(list, last = vm, reason);

@@ -13,9 +13,6 @@ void vm_faults_warn(const struct state *state, const Wire__Vm *vm, json_t *list)
  * has; else NULL. Free it.
  */
 char *vm_faults_warning_of(const struct state *state, const Wire__Command *command);
-/* Whether a missing file would keep the VM from starting, or from booting as it did; and which. */
-bool vm_faults_stop_restart(const struct state *state, const Wire__Vm *vm, char *ret_why,
-			    size_t size);
 
 /* Both are lists of {name, reason}. A CD image that the guest can do without is no problem. */
 json_t *vm_faults_of_files(const struct view *view);

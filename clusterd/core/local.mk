@@ -195,6 +195,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/placement/judge.h \
 	%D%/placement/load_reports.c \
 	%D%/placement/load_reports.h \
+	%D%/placement/lost_files.c \
+	%D%/placement/lost_files.h \
 	%D%/placement/needed_files.c \
 	%D%/placement/needed_files.h \
 	%D%/placement/outlook.c \

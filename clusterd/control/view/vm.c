@@ -16,6 +16,7 @@
 #include "clusterd/control/view/guest.h"
 #include "clusterd/control/view/site.h"
 #include "clusterd/control/vm_faults.h"
+#include "clusterd/core/placement/lost_files.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
@@ -205,7 +206,7 @@ static json_t *view_vm_not_startable(const struct view *view)
 	char why[JUDGE_WHY_SIZE];
 
 	return view_text(
-		vm_faults_stop_restart(view->source->state, view->record, why, sizeof(why)) ? why
+		lost_files_stop_restart(view->source->state, view->record, why, sizeof(why)) ? why
 											    : "");
 }
 
