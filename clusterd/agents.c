@@ -68,6 +68,7 @@ struct agents {
 	struct agent_process *vm;
 	bool up, started;
 	uint64_t born_ms, heard_ms, restart_ms, overdue_ms;
+	bool sends_signs;	/* of life, as the VM agent of an older version does not */
 	struct runtime_timer restart_timer;
 };
 
@@ -212,6 +213,8 @@ static void on_vm_frame(void *context, const struct frame_header *header,
 		return;
 	if (news->body_case == WIRE__AGENT_NEWS__BODY_HELLO)
 		hear_hello(agents, news->hello);
+	else if (news->body_case == WIRE__AGENT_NEWS__BODY__NOT_SET)
+		agents->sends_signs = true;
 	else if (agents->up)
 		agents->runtime->event(agents->runtime->context, &event);
 }
@@ -248,7 +251,7 @@ static void on_vm_dead(void *context, const char *how)
 	log_warning("agent kind=vm down reason=\"%s\"", how);
 	agent_process_free(agents->vm);
 	agents->vm = NULL;
-	agents->up = false;
+	agents->up = agents->sends_signs = false;
 	agents->overdue_ms = 0;
 	restart_later(agents);
 	if (!was_up)
@@ -526,6 +529,10 @@ static void check_vm(struct agents *agents, uint64_t now)
 	}
 	if (agents->heard_ms > agents->overdue_ms)
 		agents->overdue_ms = 0;
+	/* A sign of life is overdue. It may be unread, so only the next look kills the agent. */
+	if (agents->up && agents->sends_signs && !agents->overdue_ms &&
+	    now - agents->heard_ms >= SILENT_MS - CHECK_MS)
+		agents->overdue_ms = now;
 }
 
 static void agents_check_deadlines(void *context)

@@ -21,6 +21,7 @@
 enum {
 	TURN_MS = 500,    /* at most between two looks at the clock */
 	UNSURE_MS = 1000, /* between two looks at what does not last */
+	SIGN_MS = 10000,  /* between two signs of life */
 };
 
 /* Takes all pending frames; -EPIPE: the daemon is gone. */
@@ -62,14 +63,26 @@ static uint64_t keep_time(struct agent *agent, uint64_t *unsure_ms)
 	return next_ms < now_ms + TURN_MS ? next_ms : now_ms + TURN_MS;
 }
 
+/* Empty news, without which the daemon could not tell an idle agent from one that hangs. */
+static void give_sign_of_life(struct agent *agent, uint64_t *due_ms)
+{
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+
+	if (clock_ms() < *due_ms)
+		return;
+	*due_ms = clock_ms() + SIGN_MS;
+	channel_send(agent->channel, FRAME_AGENT_NEWS, 0, &news.base);
+}
+
 static void vm_agent_serve(struct agent *agent)
 {
 	struct pollfd fds[3];
-	uint64_t next_ms, now_ms, wakeups, unsure_ms = 0;
+	uint64_t next_ms, now_ms, wakeups, unsure_ms = 0, sign_ms = 0;
 	int r = 0;
 
 	while (r == 0) {
 		next_ms = keep_time(agent, &unsure_ms);
+		give_sign_of_life(agent, &sign_ms);
 		channel_poll_fds(agent->channel, fds);
 		fds[2] = (struct pollfd){ .fd = agent->wakeup, .events = POLLIN };
 		now_ms = clock_ms();
