@@ -175,6 +175,8 @@ static void tell_beating(struct loop *loop, const struct update *update)
 	loop_end(loop, LOOP_EXIT_FAILED);
 }
 
+static void on_sign_of_life(void *context);
+
 static void loop_carry_out_update(struct loop *loop, struct update *update)
 {
 	loop_submit_writes(loop, update);
@@ -190,6 +192,9 @@ static void loop_carry_out_update(struct loop *loop, struct update *update)
 				      update->answers[i].verdict))
 			control_answer(loop->operator, update->answers[i].tag,
 				       update->answers[i].verdict);
+	/* The others miss a daemon only after its first sign. */
+	if (update->opened)
+		runtime_timer_arm(&loop->runtime, &loop->life_timer, 0, on_sign_of_life, loop);
 	set_deadline(loop, update->deadline_ms);
 	loop_leave(loop, update);
 }

@@ -316,6 +316,9 @@ void derived_node_why(const struct view_source *source, const Wire__Node *node, 
 		why_node_lost(source, node, ret_why, size);
 	} else if (node->state == WIRE__NODE__STATE__DAEMON_DOWN && node->disk_failure[0]) {
 		snprintf(ret_why, size, MSG_HALF_DISK_FAILED, node->disk_failure, node->name);
+	} else if (node->state == WIRE__NODE__STATE__DAEMON_DOWN &&
+		   has_bit(source->standing.silent, node->id)) {
+		snprintf(ret_why, size, MSG_HALF_NODE_HANGS);
 	}
 	if (node->state != WIRE__NODE__STATE__UP &&
 	    node_is_unheard(source->state, (uint32_t)node->id))

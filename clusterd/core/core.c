@@ -462,6 +462,9 @@ static const char *own_name(const struct core *core)
 void core_standing(const struct core *core, struct core_standing *ret_standing)
 {
 	const struct replica_standing *standing = &core->standing;
+	uint64_t silent =
+		standing->open ? standing->members & ~standing->epoch_nodes & ~standing->left_out
+			       : 0;
 
 	*ret_standing = (struct core_standing){
 		.open = standing->open && standing->ready,
@@ -471,13 +474,11 @@ void core_standing(const struct core *core, struct core_standing *ret_standing)
 		.clock_ms = core_clock_ms(core),
 		.leader = standing->leader,
 		.why_not = core->two_node.why[0] ? core->two_node.why : standing->why_not,
-		.members = standing->members,
+		.members = standing->members & ~silent,
 		.ring = standing->ring,
 		.ready = standing->ready_nodes,
 		.left_out = standing->left_out,
-		.silent = standing->open ? standing->members & ~standing->epoch_nodes &
-						   ~standing->left_out
-					 : 0,
+		.silent = silent,
 		.alone = standing->open && standing->alone,
 		.agent_ok = executor_agent_ok(core),
 		.disputed = core->digests.disputed ? core->digests.why : NULL,

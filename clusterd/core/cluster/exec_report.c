@@ -101,9 +101,11 @@ static void note_missing_agent(struct core *core, const Wire__Node *self, struct
 		update_wake(update, executor->no_facts_ms + NO_AGENT_MS);
 		return;
 	}
-	if (!executor->facts)
+	if (!executor->facts) {
 		executor->facts = wire_dup(&self->facts->base);
-	executor->facts->agent_ok = executor->facts->no_libvirt = false;
+		executor->facts->no_libvirt = false;
+	}
+	executor->facts->agent_ok = false;
 	wire_set(&executor->facts->agent_reason, MSG_HALF_NO_AGENT);
 }
 

@@ -36,7 +36,7 @@ export type Tone = "good" | "busy" | "warn" | "bad" | "idle";
 const STATES: [Tone, string[]][] = [
   ["good", ["running", "up", "online", "done", "ready", "direct", "passed", "ok"]],
   ["busy", ["starting", "stopping", "migrating", "saving", "restoring", "pending", "making", "merging"]],
-  ["warn", ["paused", "unknown", "daemon-down", "left", "maintenance", "warning"]],
+  ["warn", ["paused", "unknown", "running?", "paused?", "daemon-down", "left", "maintenance", "warning"]],
   ["bad", ["failed", "lost", "off", "error", "critical", "no-access", "fenced"]],
 ];
 const ICONS = { good: GoodIcon, busy: BusyIcon, warn: WarnIcon, bad: BadIcon, idle: IdleIcon };
