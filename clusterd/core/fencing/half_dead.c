@@ -4,10 +4,14 @@
 #include "base/cleanup.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/ordered_off.h"
+#include "clusterd/core/placement/load_reports.h"
+#include "clusterd/core/placement/lost_files.h"
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/affinity.h"
 #include "messages/half_dead.h"
 #include "messages/survive.h"
+#include "wire/limits.h"
 
 static bool has_no_libvirt(const Wire__Node *node)
 {
@@ -31,7 +35,7 @@ static const Wire__Node *other_in_trouble(const struct state *state, uint64_t ri
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-		bool is_missing = other->state == WIRE__NODE__STATE__LOST ||
+		bool is_missing = other->state != WIRE__NODE__STATE__UP ||
 				  !(ring & vm_phase_bit((uint32_t)other->id));
 
 		if (other->id != node->id &&
@@ -50,6 +54,8 @@ bool half_dead_may_fence(const struct state *state, uint64_t ring, uint64_t cloc
 
 	if (state_cluster(state)->halt)
 		buf_append_str(why, MSG_HALF_HELD_STOPPED);
+	else if (node->drained)
+		buf_append_str(why, MSG_HALF_HELD_DRAINED);
 	else if (other)
 		buf_printf(why, MSG_HALF_HELD_OTHER, other->name);
 	else if (ordered_off_costs_quorum(state, (uint32_t)node->id, nodes_up(state) & ring))
@@ -72,8 +78,15 @@ bool half_dead_is_ripe(const struct state *state, uint64_t ring, uint64_t clock_
 	       half_dead_may_fence(state, ring, clock_ms, node, &why);
 }
 
-static bool restarts_elsewhere(const Wire__Vm *vm, const struct fate *fates, size_t n)
+/* The node reports no load any more, so its last word on a linked disk counts. */
+static bool restarts_elsewhere(const struct state *state, const struct loads *loads,
+			       const Wire__Vm *vm, const struct fate *fates, size_t n)
 {
+	char why[WIRE_TEXT_MAX];
+
+	if (lost_files_elsewhere(state, loads_last_of_vm(loads, vm->id), vm, why, sizeof(why)) ||
+	    affinity_has_rival_partner(state, vm, why, sizeof(why)))
+		return false;
 	for (size_t i = 0; i < n; i++)
 		if (fates[i].vm == vm)
 			return fates[i].to && !vm->no_ha && !vm->unmanaged;
@@ -96,7 +109,7 @@ static const Wire__Vm *vm_without_place(const struct state *state, const struct 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 
-		if (vm_holds(vm, node) && !restarts_elsewhere(vm, fates, n))
+		if (vm_holds(vm, node) && !restarts_elsewhere(state, loads, vm, fates, n))
 			return vm;
 	}
 	return NULL;

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/fencing/half_dead.h"
+#include "clusterd/core/state/record.h"
 
 enum { LOOK_AGAIN_MS = 5000 };
 
@@ -23,6 +24,8 @@ static void propose_power_off(struct core *core, const Wire__Node *node, struct 
 {
 	Wire__FenceTest order = WIRE__FENCE_TEST__INIT;
 
+	/* Without a name, a device that was never tested might be chosen. */
+	order.name = node_proving_device(core->state, (uint32_t)node->id)->name;
 	order.node = (uint32_t)node->id;
 	order.incarnation = node->incarnation;
 	order.off = order.half_dead = true;

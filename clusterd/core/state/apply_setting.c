@@ -8,11 +8,13 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/settings.h"
 #include "messages/cluster.h"
+#include "messages/half_dead.h"
 #include "messages/load.h"
 #include "wire/limits.h"
 
 /* The first release has cut what is wrong with a long value there. */
 enum { FIRST_WHY_MAX = 299 };
+enum { HALF_DEAD_MIN_S = 30 };
 
 /* An older cluster may have such a pair already: it may keep its values, or bring them closer. */
 static bool thresholds_agree(struct apply *apply, enum setting_id id, const char *value)
@@ -56,6 +58,12 @@ void apply_setting_set(struct apply *apply)
 	}
 	if (setting_check(setting, set->value, why, sizeof(why)) < 0) {
 		apply_refuse_within(apply, why, FIRST_WHY_MAX);
+		return;
+	}
+	if (id - 1 == SET_FENCE_HALF_DEAD_S && setting_number(set->value) &&
+	    setting_number(set->value) < HALF_DEAD_MIN_S) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_HALF_TOO_SOON,
+			     (unsigned)HALF_DEAD_MIN_S);
 		return;
 	}
 	if (apply_has(apply, FEATURE_WAIT_LIMITS) &&

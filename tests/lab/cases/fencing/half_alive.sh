@@ -33,20 +33,30 @@ one_boot=$(boot $name)
 is_mended
 
 note "clusterd hangs, and no watchdog ends it"
-# The others miss a daemon only after its first sign of life.
-is_old() { lab exec n2 sh -c "[ \$(ps -o etimes= -p $(pid_of clusterd)) -gt 10 ]"; }
-until_true "it has sent a sign of life" is_old
 signal STOP clusterd
 is_shunned "clusterd on n2 is running, but does not answer.*systemctl restart clusterd"
+has "the quorum" "2 of 3 voters present" "$(ctl status || true)"
 signal CONT clusterd
 is_mended
 
 note "libvirtd hangs, also while clusterd starts"
 signal STOP libvirtd
 is_shunned "n2 cannot reach its libvirt.*restart libvirtd on n2"
-lab service n2 restart clusterd
+signal CONT libvirtd
+is_mended
+lab service n2 stop clusterd
+signal STOP libvirtd
+lab service n2 start clusterd
 is_shunned "n2 cannot reach its libvirt.*restart libvirtd on n2"
 signal CONT libvirtd
+is_mended
+
+note "the VM agent hangs on a node that has no work"
+agent_pid() { lab exec n2 pgrep -f '^[^ ]*clusterd-agent-vm'; }
+hung=$(agent_pid)
+done_ lab exec n2 kill -STOP "$hung"
+is_replaced() { agent_pid | grep -vx "$hung"; }
+until_true "another agent has started" is_replaced
 is_mended
 
 note "the program of the VM agent is missing when clusterd starts"
@@ -77,16 +87,17 @@ done_ ctl vm migrate $name n2 --live
 
 note "the administrator has chosen the power-off, but a guest could run nowhere else"
 done_ ctl vm set $name owners=n2
-set_for_now fence.half_dead_s 5
+refused 2 "at least 30 s" ctl settings set fence.half_dead_s 5
+set_for_now fence.half_dead_s 30
 lab service n2 stop libvirtd
 until_true "status names the obstacle" status_says "does not power the node off by itself, because VM $name would not restart"
-always 100 "n2 has power" is_on n2
+always 320 "n2 has power" is_on n2
 
 note "the guest may run elsewhere"
 done_ ctl vm set $name owners=all
 until_true "the VM runs elsewhere" other_boot $name "$one_boot"
 ! is_on n2 || fail "n2 still has power"
-has "the events" "is being powered off through bmc-n2, because nothing has looked after its VMs for 5 s" "$(ctl events)"
+has "the events" "is being powered off through bmc-n2, because nothing has looked after its VMs for 30 s" "$(ctl events)"
 done_ ctl settings set fence.half_dead_s 0
 done_ ctl node power-on n2
 until_true "all are up" all_up

@@ -216,19 +216,36 @@ static void test_half_dead_not_alone(void)
 	world_free(world);
 }
 
+static void report_linked_disk(struct world *world, const char *vm)
+{
+	Wire__GuestLoad guest = WIRE__GUEST_LOAD__INIT, *guests[] = { &guest };
+	Wire__Load load = WIRE__LOAD__INIT;
+
+	guest.vm = world_vm(world, vm)->id;
+	guest.own_disk = true;
+	load.guests = guests;
+	load.n_guests = 1;
+	world_load(world, world_vm(world, vm)->owner, &load);
+	world_settle(world, 1000);
+}
+
 static void test_half_dead_spares_guests(void)
 {
 	static const char *const bonds[][2] = { { "owners", "n2" }, { "ha", "no" } };
 
-	for (unsigned turn = 0; turn <= ARRAY_SIZE(bonds); turn++) {
+	for (unsigned turn = 0; turn < ARRAY_SIZE(bonds) + 3; turn++) {
 		struct world *world = begin(3, 2);
 
 		world_add_vm(world, "db", 512);
 		volume_fixture_put(world, "db", 2);
 		if (turn < ARRAY_SIZE(bonds))
 			world_set(world, "db", bonds[turn][0], bonds[turn][1]);
-		else
+		else if (turn == ARRAY_SIZE(bonds))
 			world_set_cluster(world, "fence.budget", "0");
+		else if (turn == ARRAY_SIZE(bonds) + 1)
+			world_set_node(world, "n2", "placement", "no");
+		else
+			report_linked_disk(world, "db");
 		set_half_dead_s(world, 1, "120");
 		world_kill_daemon(world, 2);
 		pass(world, 600000);
