@@ -39,6 +39,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/message.h \
 	%D%/outside.def \
 	%D%/outside.h \
+	%D%/quorum.def \
+	%D%/quorum.h \
 	%D%/released.c \
 	%D%/released.h \
 	%D%/retention.def \

@@ -22,6 +22,7 @@
 #include "messages/maintain.h"
 #include "messages/marks.h"
 #include "messages/outside.h"
+#include "messages/quorum.h"
 #include "messages/retention.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"

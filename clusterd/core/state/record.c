@@ -317,6 +317,13 @@ bool node_disk_hangs(const struct state *state, uint32_t node)
 	return record && record->disk_hangs;
 }
 
+void nodes_say(const struct state *state, uint64_t nodes, struct buf *out)
+{
+	for (uint64_t left = nodes; left; left &= left - 1)
+		buf_printf(out, "%s%s", left == nodes ? "" : left & (left - 1) ? ", " : " and ",
+			   node_name(state, (uint32_t)__builtin_ctzll(left) + 1));
+}
+
 uint64_t nodes_up(const struct state *state)
 {
 	uint64_t nodes = 0;

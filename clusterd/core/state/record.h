@@ -67,6 +67,8 @@ void vm_from_op(Wire__Vm *vm, const struct vm_phase_state *op);
 
 /* Name of a node for a text: "n2", or "node 7" when there is no record. Static rotation of 4. */
 const char *node_name(const struct state *state, uint32_t node);
+/* Appends the names of a set of nodes: "n1, n2 and n5". */
+void nodes_say(const struct state *state, uint64_t nodes, struct buf *out);
 
 /* Says that a node came with the disk of a removed one: nothing on it is its own. */
 void node_say_gone(const Wire__NodeGone *gone, char *ret_text, size_t size);
