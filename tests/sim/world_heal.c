@@ -194,6 +194,25 @@ static bool voters_follow(struct world *world)
 	return !able || voters.n == choose_voters_wanted(state);
 }
 
+/* No drained node votes while another could. A failure domain may forbid that. */
+static bool votes_are_handed_over(struct world *world)
+{
+	const struct state *state = invariants_state(world->invariants);
+	bool drained_votes = false, other_could = false;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (state_voter(state, (uint32_t)node->id))
+			drained_votes |= node->drained && !node->witness;
+		else
+			other_could |= node->state == WIRE__NODE__STATE__UP && !node->drained &&
+				       node_may_vote(node) && !node->failure_domain[0] &&
+				       !node->quarantine && !node->rehearsal;
+	}
+	return !drained_votes || !other_could || state_cluster(state)->halt;
+}
+
 static void say_what_is_missing(struct world *world)
 {
 	const struct state *state = invariants_state(world->invariants);
@@ -277,6 +296,10 @@ void world_heal(struct world *world)
 		return;
 	}
 	admin_give_up(world);
+	if (!votes_are_handed_over(world) && !reached(world, votes_are_handed_over, GATHER_S)) {
+		world_fail(world, "a drained voter keeps its vote");
+		return;
+	}
 	if (!reached(world, admin_restore, RESTORE_S) ||
 	    (world->config.balance && !world->hopeless && !balance_for_hours(world))) {
 		say_what_is_missing(world);

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/cluster.h"
+#include "messages/quorum.h"
 #include "messages/witness.h"
 
 enum { NODE_MAX = 64, FIVE_FROM = 5 };
@@ -77,6 +79,20 @@ static bool can_vote(const struct state *state, const struct voter_candidates *v
 	return is_present(state, view, id) && node_may_vote(state_node(state, id));
 }
 
+/* A node is drained in order to be switched off. A witness never takes VMs, and stays on. */
+static uint64_t drained_nodes(const struct state *state)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->drained && !node->witness)
+			nodes |= vm_phase_bit((uint32_t)node->id);
+	}
+	return nodes;
+}
+
 /* How many of the nodes are in the domain of this one, itself included. One without is alone. */
 static size_t count_in_domain(const struct state *state, uint64_t nodes, uint32_t id)
 {
@@ -96,13 +112,21 @@ static size_t count_in_domain(const struct state *state, uint64_t nodes, uint32_
 static uint32_t choose_new(const struct state *state, const struct voter_candidates *view,
 			   uint64_t voters, uint64_t stay)
 {
+	uint64_t drained = drained_nodes(state);
+	size_t least = SIZE_MAX;
 	uint32_t best = 0;
 
-	for (uint32_t id = 1; id <= NODE_MAX; id++)
-		if (!(voters & vm_phase_bit(id)) && can_vote(state, view, id) &&
-		    (!best ||
-		     count_in_domain(state, stay, id) < count_in_domain(state, stay, best)))
+	for (uint32_t id = 1; id <= NODE_MAX; id++) {
+		size_t cost;
+
+		if ((voters & vm_phase_bit(id)) || !can_vote(state, view, id))
+			continue;
+		cost = 2 * count_in_domain(state, stay, id) + ((drained & vm_phase_bit(id)) != 0);
+		if (cost < least) {
+			least = cost;
 			best = id;
+		}
+	}
 	return best;
 }
 
@@ -242,6 +266,75 @@ static bool voters_shrink(const struct state *state, const struct voter_candidat
 	return true;
 }
 
+/* Would the node's failure domain hold a majority of the new voters, and not of the old ones? */
+static bool domain_gains_majority(const struct state *state, uint64_t old, uint64_t new,
+				  uint32_t id)
+{
+	size_t half = (size_t)__builtin_popcountll(old) / 2;
+
+	return state_node(state, id)->failure_domain[0] && count_in_domain(state, new, id) > half &&
+	       count_in_domain(state, old, id) - 1 <= half;
+}
+
+/* The node that takes the vote of a drained voter; 0: none may. */
+static uint32_t choose_heir(const struct state *state, const struct voter_candidates *view,
+			    uint64_t voters, uint64_t drained, uint32_t id)
+{
+	uint64_t rest = voters & ~vm_phase_bit(id), unfit = voters | drained;
+
+	for (;;) {
+		uint32_t heir = choose_new(state, view, unfit, rest);
+		const Wire__Node *node = state_node(state, heir);
+
+		if (!node)
+			return 0;
+		if (!node->disk_hangs && !node->rehearsal && !node->quarantine &&
+		    !domain_gains_majority(state, voters, rest | vm_phase_bit(heir), heir))
+			return heir;
+		unfit |= vm_phase_bit(heir);
+	}
+}
+
+/*
+ * The drained voter that hands its vote over next, and to which node; 0: none does. A voter that
+ * is away already comes first. An older leader would spread the vote back, so all nodes must know
+ * this step. The nodes of a stopped cluster are all about to go.
+ */
+static uint32_t to_relieve(const struct state *state, const struct voter_candidates *view,
+			   uint64_t voters, uint64_t drained, uint32_t *ret_heir)
+{
+	if (!(voters & drained) || state_cluster(state)->halt ||
+	    feature_possible(state) < FEATURE_FOURTH)
+		return 0;
+	for (int here = 0; here <= 1; here++)
+		for (uint32_t id = 1; id <= NODE_MAX; id++) {
+			uint32_t heir;
+
+			if (!(voters & drained & vm_phase_bit(id)) ||
+			    is_present(state, view, id) != here)
+				continue;
+			heir = choose_heir(state, view, voters, drained, id);
+			if (heir) {
+				*ret_heir = heir;
+				return id;
+			}
+		}
+	return 0;
+}
+
+static bool voters_hand_over(const struct state *state, const struct voter_candidates *view,
+			     uint64_t *nodes, char *ret_why, size_t size)
+{
+	uint32_t heir = 0, id = to_relieve(state, view, *nodes, drained_nodes(state), &heir);
+
+	if (!id)
+		return false;
+	*nodes = (*nodes & ~vm_phase_bit(id)) | vm_phase_bit(heir);
+	snprintf(ret_why, size, MSG_VOTERS_REPLACED, node_name(state, heir), node_name(state, id),
+		 MSG_VOTERS_OLD_DRAINED);
+	return true;
+}
+
 /* While all are here: one in the largest crowd gives way to a node that is in a smaller one. */
 static bool voters_spread(const struct state *state, const struct voter_candidates *view,
 			  uint64_t *nodes, char *ret_why, size_t size)
@@ -252,7 +345,8 @@ static bool voters_spread(const struct state *state, const struct voter_candidat
 	for (uint32_t voter = 1; voter <= NODE_MAX; voter++)
 		if ((*nodes & vm_phase_bit(voter)) && !can_vote(state, view, voter))
 			return false;
-	successor = choose_new(state, view, *nodes, rest);
+	/* A drained node would hand the vote back. */
+	successor = choose_new(state, view, *nodes | drained_nodes(state), rest);
 	if (!successor || count_in_domain(state, rest | vm_phase_bit(successor), successor) >=
 			     count_in_domain(state, *nodes, id))
 		return false;
@@ -286,6 +380,7 @@ static bool voters_choose_change(const struct state *state, const struct voter_c
 	if (!voters_shrink(state, view, &nodes, ret_why, size) &&
 	    !voters_replace_one(state, view, &nodes, ret_why, size) &&
 	    !voters_grow(state, view, &nodes, ret_why, size) &&
+	    !voters_hand_over(state, view, &nodes, ret_why, size) &&
 	    !voters_spread(state, view, &nodes, ret_why, size))
 		/* No node replaces a voter that is to go: until it does, its disk counts. */
 		return voters_renew_disk(state, view, false, ret_voters, ret_why, size);
@@ -300,4 +395,28 @@ bool choose_voters_next(const struct state *state, const struct voter_candidates
 	return voters_known(ret_voters) &&
 	       voters_choose_change(state, view, ret_voters, ret_why, size) &&
 	       can_agree(state, view, ret_voters);
+}
+
+uint64_t choose_voters_after_drain(const struct state *state, uint32_t node)
+{
+	struct voter_candidates view = { .ready = nodes_up(state) };
+	uint64_t drained = drained_nodes(state) | vm_phase_bit(node), nodes;
+	struct voters voters;
+	uint32_t id, heir = 0;
+
+	for (id = 1; id <= NODE_MAX; id++)
+		if (view.ready & vm_phase_bit(id))
+			view.disks[id] = state_node(state, id)->disk_id;
+	state_voters(state, &voters);
+	nodes = voters_nodes(&voters);
+	while ((id = to_relieve(state, &view, nodes, drained, &heir)))
+		nodes = (nodes & ~vm_phase_bit(id)) | vm_phase_bit(heir);
+	return nodes;
+}
+
+size_t choose_voters_left_by_drain(const struct state *state, uint32_t node)
+{
+	uint64_t stay = nodes_up(state) & ~drained_nodes(state) & ~vm_phase_bit(node);
+
+	return (size_t)__builtin_popcountll(choose_voters_after_drain(state, node) & stay);
 }

@@ -19,7 +19,9 @@
  *	one that is to be removed or to vote no more (vote=no), or was proven dead for long,
  *	makes room for another node;
  *	there are more or fewer, towards the number that should be;
- *	one in a crowded domain makes room for a node in another, while all are here;
+ *	a drained one hands its vote to a node that is not drained, unless a failure domain would
+ *	gain a majority by that; the vote does not come back by itself;
+ *	one in a crowded domain makes room for an undrained node in another, while all are here;
  *	one that is to go while no node takes its place is one with the new disk that it has.
  *
  * Only a node that is ready, whose log and state are those of the others, becomes a voter. While
@@ -51,5 +53,10 @@ size_t choose_voters_wanted(const struct state *state);
  */
 bool choose_voters_next(const struct state *state, const struct voter_candidates *view,
 			struct voters *ret_voters, char *ret_why, size_t size);
+
+/* The voters, as bits, if this node were drained and the votes were handed over. */
+uint64_t choose_voters_after_drain(const struct state *state, uint32_t node);
+/* How many of those would be up if all drained nodes were switched off then. */
+size_t choose_voters_left_by_drain(const struct state *state, uint32_t node);
 
 #endif

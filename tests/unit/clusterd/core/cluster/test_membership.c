@@ -794,6 +794,8 @@ static void test_replace_voter(void)
 	struct core_standing standing;
 
 	CU_ASSERT_EQUAL(voters_on(world, 2), 7);
+	/* n1 would hand its vote to an undrained n4 before its removal. */
+	CU_ASSERT_STRING_EQUAL(world_ask(world, 2, setting("n4", "placement", "no")), "");
 	CU_ASSERT_STRING_EQUAL(world_ask(world, 2, setting("n1", "placement", "no")), "");
 	CU_ASSERT_STRING_EQUAL(world_add_vm(world, "web1", 64), "");
 	free_of_fence(world, "bmc-n1");
@@ -808,6 +810,7 @@ static void test_replace_voter(void)
 				     MSG_VOTERS_OLD_LEAVES),
 			1);
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_NODE_REMOVED, "who=admin"), 1);
+	CU_ASSERT_STRING_EQUAL(world_ask(world, 2, setting("n4", "placement", "yes")), "");
 
 	/* It does nothing any more, whether it stays or comes back, and says so. */
 	for (unsigned back = 0; back < 2; back++) {

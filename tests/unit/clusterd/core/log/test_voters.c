@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/cluster/choose_voters.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
 #include "tests/sim/one_replica.h"
@@ -523,8 +524,17 @@ static void make_nodes(struct state *state, const char *nodes, struct voter_cand
 		node.name = name;
 		node.failure_domain = domain;
 		node.state = WIRE__NODE__STATE__UP;
+		node.kernel_boot_id = name;
+		node.feature_max = FEATURE_FOURTH;
 		sight->ready |= vm_phase_bit(id);
-		for (; strchr("!~+x*?", nodes[1]) && nodes[1]; nodes++) {
+		for (; strchr("!~+x*?DNWHO", nodes[1]) && nodes[1]; nodes++) {
+			/* Drained, vote=no, a witness, its disk hangs, an older version. */
+			node.drained |= nodes[1] == 'D';
+			node.no_vote |= nodes[1] == 'N';
+			node.witness |= nodes[1] == 'W';
+			node.disk_hangs |= nodes[1] == 'H';
+			if (nodes[1] == 'O')
+				node.feature_max = FEATURE_THIRD;
 			if (nodes[1] == '*' || nodes[1] == '?')
 				add_device(state, id, nodes[1] == '*');
 			if (nodes[1] == '!')
@@ -555,6 +565,7 @@ static void make_voters(struct state *state, const char *voters)
 	cluster.voters = nodes;
 	cluster.voter_disks = disks;
 	cluster.voters_index = 40;
+	cluster.feature_level = FEATURE_FIRST;
 	for (; *voters; voters++) {
 		nodes[cluster.n_voters] = (uint32_t)(*voters - '0');
 		disks[cluster.n_voters++] = 10u + (uint32_t)(*voters - '0');
@@ -655,6 +666,43 @@ static void test_elect(void)
 		check_election(&cases[i]);
 }
 
+static void test_hand_over(void)
+{
+	static const struct elect_case cases[] = {
+		{ "a drained voter hands its vote over", NULL, "- -D - -", "123", "134" },
+		{ "and the vote stays there", NULL, "- -D - -", "134", "" },
+		{ "also one that is off already", NULL, "- -D~ - -", "123", "134" },
+		{ "which comes first", NULL, "-D -D~ - -", "123", "134" },
+		{ "the only voter of two nodes", NULL, "-D -", "1", "2" },
+		{ "not to a node that is away", NULL, "- -D - -~", "123", "" },
+		{ "not against vote=no", NULL, "- -D - -N", "123", "" },
+		{ "not to a drained node", NULL, "- -D - -D", "123", "" },
+		{ "not to one that is removed", NULL, "- -D - -!", "123", "" },
+		{ "not to one whose disk hangs", NULL, "- -D - -H", "123", "" },
+		{ "but to the next one", "3", "- -D - -H -", "123", "135" },
+		{ "a witness takes a vote", NULL, "- -D - -DW", "123", "134" },
+		{ "and keeps it", NULL, "- -DW - -", "123", "" },
+		{ "not while an older leader could undo it", NULL, "- -D -O -", "123", "" },
+		{ "within its domain", NULL, "aD b c a", "123", "234" },
+		{ "no domain gains a majority", NULL, "a b cD a", "123", "" },
+		{ "nor takes it from another", NULL, "aD a b b", "123", "" },
+		{ "nor gets the only vote", NULL, "aD b", "1", "" },
+		{ "two of five are none", "5", "a b c d eD a", "12345", "12346" },
+		{ "three of five are", "5", "a a c d eD a", "12345", "" },
+		{ "a majority may stay within its domain", NULL, "aD a b a", "123", "234" },
+		{ "or grow", NULL, "a a bD a", "123", "124" },
+		{ "and is not spread back to the drained node", NULL, "a a bD a", "124", "" },
+		{ "until that is resumed", NULL, "a a b a", "124", "123" },
+		{ "the next node if one would gain", "3", "aD a b b a", "123", "235" },
+		{ "the next voter if one cannot", NULL, "aD b cD c", "123", "124" },
+		{ "a dead voter's vote avoids a drained node", "3", "- - -x -D -", "123", "125" },
+		{ "if it can", NULL, "- - -x -D", "123", "124" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		check_election(&cases[i]);
+}
+
 UNIT_MAIN("clusterd/core/log/voters", { "what is a change of voters", test_read },
 	  { "whose majorities decide", test_electorate },
 	  { "whom the first change replaces", test_unknown_predecessors },
@@ -663,4 +711,5 @@ UNIT_MAIN("clusterd/core/log/voters", { "what is a change of voters", test_read 
 	  { "when a change may be proposed", test_timely },
 	  { "both majorities, then the new one", test_both_majorities },
 	  { "who may go on alone", test_entitled },
-	  { "one of two is left alone", test_left_alone }, { "who should vote", test_elect })
+	  { "one of two is left alone", test_left_alone }, { "who should vote", test_elect },
+	  { "a drained voter hands its vote over", test_hand_over })
