@@ -432,6 +432,7 @@ void core_step(struct core *core, const struct event *event, struct update *upda
 	requests_run(core, update);
 	run_leave(core, update);
 	two_node_fence_run(core, update);
+	quorum_loss_run(core, update);
 	/* Decisions from a state that may be wrong may be wrong. */
 	if (!core->leave_ms && update->leave == LEAVE_NO && digest_vote_trusted(core)) {
 		leader_run(core, update);

@@ -5,6 +5,7 @@
 /* Internals that the files of the core share. */
 
 #include "base/idmap.h"
+#include "clusterd/core/cluster/quorum_loss.h"
 #include "clusterd/core/core.h"
 #include "clusterd/core/digest_vote.h"
 #include "clusterd/core/executor.h"
@@ -64,6 +65,7 @@ struct core {
 	struct reconcile_queue queue;
 	struct two_node_fence two_node;
 	struct contest contest;
+	struct quorum_loss quorum_loss;
 	uint64_t next_ask;
 	uint64_t now_ms, wall_ms;
 	int32_t utc_offset_s;

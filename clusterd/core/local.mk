@@ -128,6 +128,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/cluster/corosync_conf.h \
 	%D%/cluster/exec_baseline.c \
 	%D%/cluster/exec_corosync_conf.c \
+	%D%/cluster/exec_quorum_loss.c \
 	%D%/cluster/exec_report.c \
 	%D%/cluster/force.c \
 	%D%/cluster/force.h \
@@ -138,6 +139,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/cluster/leader_node.c \
 	%D%/cluster/leader_stop.c \
 	%D%/cluster/leader_voters.c \
+	%D%/cluster/quorum_loss.h \
 	%D%/fencing/apply_confirm_dead.c \
 	%D%/fencing/apply_device.c \
 	%D%/fencing/apply_disarm.c \
@@ -518,8 +520,10 @@ unit_tests += tests/unit/clusterd/core/log/test_hello
 tests_unit_clusterd_core_log_test_hello_LDADD = tests/sim/libsim.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/cluster/test_hand_over
 unit_tests += tests/unit/clusterd/core/cluster/test_membership
+unit_tests += tests/unit/clusterd/core/cluster/test_quorum_loss
 tests_unit_clusterd_core_cluster_test_hand_over_LDADD = tests/trace/libtrace.a $(LDADD)
 tests_unit_clusterd_core_cluster_test_membership_LDADD = tests/trace/libtrace.a $(LDADD)
+tests_unit_clusterd_core_cluster_test_quorum_loss_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/cluster/test_storm
 tests_unit_clusterd_core_cluster_test_storm_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/log/test_voters

@@ -44,6 +44,7 @@ static void on_apply(void *above, const Wire__Entry *entry, struct update *updat
 	}
 	requests_answer(core, command, verdict, update);
 	exec_hear_probe(core, command, entry->epoch);
+	quorum_loss_hear(core, command, entry->epoch);
 	wire_free(verdict);
 }
 
@@ -231,6 +232,7 @@ static int on_snap_end(void *above, uint64_t index, uint64_t epoch, uint64_t dig
 	core->state = steal_ptr(core->incoming);
 	state_set_position(core->state, index, epoch);
 	digest_vote_copied(&core->digests, index, digest);
+	quorum_loss_forget(core);
 	reconcile_queue_hear(&core->queue, TOPIC_ALL);
 	write_behind_stand(&core->behind, index);
 	update_persist_all(update, &core->incoming_puts);
