@@ -17,6 +17,7 @@
 #include "clusterd/core/fencing/quarantine.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/leader.h"
+#include "clusterd/core/log/voters.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
@@ -35,6 +36,7 @@
 #include "messages/half_dead.h"
 #include "messages/judge.h"
 #include "messages/message.h"
+#include "messages/quorum.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/stuck.h"
@@ -61,6 +63,14 @@ const char *derived_name(const struct state *state, uint32_t node)
 static bool has_bit(uint64_t set, uint64_t node)
 {
 	return node >= 1 && node <= 64 && (set >> (node - 1) & 1);
+}
+
+uint64_t derived_voters(const struct view_source *source)
+{
+	struct voters voters;
+
+	state_voters(source->state, &voters);
+	return source->assumed_voters ?: voters_nodes(&voters);
 }
 
 uint64_t derived_as_of(const struct view_source *source)
@@ -258,6 +268,18 @@ static void why_up(const struct view_source *source, const Wire__Node *node, cha
 		snprintf(ret_why, size, MSG_NODE_REMOVED_LATER);
 }
 
+/* The node is lost, and a proof has let VMs of it start elsewhere. */
+static bool has_freed_vms(const struct state *state, const Wire__Node *node)
+{
+	const Wire__Incident *incident =
+		incident_open(state, (uint32_t)node->id, WIRE__INCIDENT__KIND__LOST, 0);
+
+	for (size_t i = 0; incident && i < incident->n_vms; i++)
+		if (incident->vms[i]->free_ms)
+			return true;
+	return false;
+}
+
 static void why_node_lost(const struct view_source *source, const Wire__Node *node, char *ret_why,
 			  size_t size)
 {
@@ -272,6 +294,9 @@ static void why_node_lost(const struct view_source *source, const Wire__Node *no
 		fenced = MSG_NODE_UNFENCED_ASKED;
 	else if (node->witness)
 		fenced = MSG_NODE_UNFENCED_WITNESS;
+	else if (has_freed_vms(source->state, node))
+		fenced = node->self_fence && node->self_fence->over ? MSG_NODE_ENDED_VMS
+								    : MSG_NODE_UNFENCED_CUT_OFF;
 	snprintf(ret_why, size, "%s; %s", node->reason, fenced);
 }
 
@@ -630,7 +655,9 @@ static void why_silent(const struct view_source *source, const Wire__Node *owner
 {
 	if (derived_daemon_fault(source, owner, ret_why, size))
 		return;
-	if (owner->state == WIRE__NODE__STATE__LOST)
+	if (owner->id == source->standing.unproven)
+		snprintf(ret_why, size, MSG_TWO_NODES_VM_WAITS, owner->name, owner->name);
+	else if (owner->state == WIRE__NODE__STATE__LOST)
 		why_lost(source, owner, ret_why, size);
 	else if (owner->state == WIRE__NODE__STATE__UP && source->standing.open)
 		snprintf(ret_why, size, MSG_VM_NODE_NOT_SEEN, owner->name);

@@ -36,9 +36,13 @@ struct view_source {
 	const struct usage_counters *usage;	/* NULL: nothing is known */
 	struct outlook *outlook; /* shared by all readers; NULL: protection ignores other VMs */
 	const struct idmap *job_reports;	/* NULL: nothing is known */
+	uint64_t assumed_voters;	/* after a drain that is only assumed; 0: those on record */
 };
 
 enum { JUDGE_NODES = 64 };
+
+/* The voters, as assumed or else as recorded: bit n-1 = node n. Their number is the same. */
+uint64_t derived_voters(const struct view_source *source);
 
 /* The recently reported load of a node or a VM; NULL: unknown. */
 const struct node_load *derived_node_load(const struct view_source *source, const Wire__Node *node);

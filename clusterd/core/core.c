@@ -481,6 +481,7 @@ void core_standing(const struct core *core, struct core_standing *ret_standing)
 		.left_out = standing->left_out,
 		.silent = silent,
 		.alone = standing->open && standing->alone,
+		.unproven = core->two_node.needs_proof ? core->two_node.other : 0,
 		.agent_ok = executor_agent_ok(core),
 		.disputed = core->digests.disputed ? core->digests.why : NULL,
 		.stalled = signs_of_life_are_stalled(core) ? MSG_HALF_RING_STALLED : NULL,

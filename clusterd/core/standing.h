@@ -18,6 +18,7 @@ struct core_standing {
 	uint64_t left_out;		/* members whose version keeps them out */
 	uint64_t silent;		/* in the group, but no members: they did not answer */
 	bool alone;			/* the epoch is without the other of two voters */
+	uint32_t unproven;		/* the voter whose proof of death would open one; or 0 */
 	bool agent_ok;
 	const char *disputed;		/* copies of the state differ: a sentence; NULL: no */
 	const char *stalled;		/* Corosync delivers nothing: a sentence; NULL: it does */

@@ -14,6 +14,7 @@
 #include "clusterd/core/survive/forecast.h"
 #include "clusterd/core/vm/uplink.h"
 #include "messages/fence.h"
+#include "messages/quorum.h"
 #include "messages/witness.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -486,6 +487,8 @@ static void say_call(const struct core *core, const char *other, struct buf *tex
 
 	if (two_node->failed[0])
 		buf_printf(&last, MSG_TWO_NODES_LAST_TIME, two_node->failed);
+	/* A device that has died with its node lets each call run into its timeout. */
+	buf_printf(&last, MSG_TWO_NODES_OR_WORD, other, other);
 	buf_printf(text, two_node->status_only ? MSG_TWO_NODES_ASKED : MSG_TWO_NODES_ORDERED,
 		   device_name(core, two_node->device), other, buf_str(&last));
 }
@@ -560,23 +563,27 @@ static void say_contest(const struct core *core, uint64_t id, const char *other,
 		buf_printf(text, MSG_WITNESS_WAITS, volume->name);
 }
 
-static void say_state(const struct core *core, const struct witness_needs *needs, const char *other,
+/* Returns whether this node would go on alone if the other were proven off. */
+static bool say_state(const struct core *core, const struct witness_needs *needs, const char *other,
 		      struct buf *text)
 {
 	_cleanup_(buf_free) struct buf start = { 0 };
 
 	/* Where this node may not go on alone, the waiting has no end if the other never comes. */
 	buf_printf(&start, MSG_TWO_NODES_START, other);
-	if (core_in_ring(core, core->two_node.other))
+	if (core_in_ring(core, core->two_node.other)) {
 		buf_append_str(text, MSG_TWO_NODES_ONLY_DAEMON);
-	else if (!core->standing.entitled && needs->power)
+	} else if (!core->standing.entitled && needs->power) {
 		buf_printf(text, MSG_TWO_NODES_NOT_ENTITLED, other, other, buf_str(&start));
-	else if (core->digests.disputed)
+	} else if (core->digests.disputed) {
 		buf_printf(text, MSG_TWO_NODES_DISPUTED, buf_str(&start));
-	else if (!needs->has_disk || !needs->power)
+	} else if (!needs->has_disk || !needs->power) {
 		say_contest(core, needs->volume, other, text);
-	else
+	} else {
 		say_entitled(core, other, text);
+		return true;
+	}
+	return false;
 }
 
 static void say_why(struct core *core, const struct witness_needs *needs)
@@ -586,6 +593,7 @@ static void say_why(struct core *core, const struct witness_needs *needs)
 	const char *other = node_name(core->state, two_node->other);
 
 	two_node->why[0] = '\0';
+	two_node->needs_proof = false;
 	if (core->standing.emptied && !needs->has_disk &&
 	    contest_say_failure(core, needs->volume, core->standing.emptied, &state))
 		snprintf(two_node->why, sizeof(two_node->why), MSG_WITNESS_NEW_STORE,
@@ -593,7 +601,7 @@ static void say_why(struct core *core, const struct witness_needs *needs)
 	if (!core->standing.awaited || core->standing.awaited != two_node->other ||
 	    (two_node->proof.node && !peer_proof_is_in_doubt(two_node)))
 		return;
-	say_state(core, needs, other, &state);
+	two_node->needs_proof = say_state(core, needs, other, &state) && !two_node->is_beating;
 	buf_printf(&text, MSG_TWO_NODES_NO_QUORUM, node_name(core->state, core->node), other, other,
 		   buf_str(&state));
 	snprintf(two_node->why, sizeof(two_node->why), "%s", buf_str(&text));

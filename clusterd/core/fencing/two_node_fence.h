@@ -91,6 +91,7 @@ struct two_node_fence {
 	uint64_t retry_ms, retry_wall_ms;
 	char failed[1500];		/* how the last call failed; "" = none did */
 	struct peer_off_proof proof;
+	bool needs_proof;		/* only a proof that the other is off is missing */
 	char why[4000];			/* why nothing is open, if this is why; or "" */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the states and reasons shown for a node or a VM that no record holds by itself. */
 #include "messages/judge.h"
+#include "messages/quorum.h"
 #include "messages/stuck.h"
 #include "messages/vm.h"
 #include "tests/unit/said.h"
@@ -134,6 +135,12 @@ static void test_vm_unknown(void)
 		derived_vm_why(&source, &vm, why, sizeof(why));
 		CU_ASSERT_STRING_EQUAL(said_words(why),
 				       cases[i].closed ? "last known: failed; no quorum" : "");
+		/* The other of two voters is all that is missing. */
+		source.standing.unproven = cases[i].closed ? 4 : 0;
+		vm.phase = WIRE__VM__PHASE__RUN;
+		derived_vm_why(&source, &vm, why, sizeof(why));
+		CU_ASSERT_EQUAL(said_has(why, SAID(MSG_TWO_NODES_VM_WAITS, "node=n4")),
+				cases[i].closed);
 		/* No VM can run there: it is not fenced, whatever devices exist. */
 		derived_node_why(&source, state_node(core_state(core), 4), node_why,
 				 sizeof(node_why));

@@ -7,6 +7,7 @@
 #include "clusterd/core/log/view_change.h"
 #include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/quorum.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/volume_fixture.h"
 #include "tests/unit/said.h"
@@ -474,8 +475,14 @@ static void test_no_answer(void)
 				SAID(MSG_TWO_NODES_PAUSE, "why", MSG_TWO_NODES_FAILED,
 				     "device=bmc-n2", "why=cannot be reached")));
 	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_WORD, "node=n2")));
+	CU_ASSERT_EQUAL(standing_of(world, 1).unproven, 2);
+	/* The way out is also named during a call. */
+	while (!world_core(world, 1)->two_node.ask)
+		world_tick(world);
+	CU_ASSERT(waits_because(world, 1, SAID(MSG_TWO_NODES_OR_WORD, "node=n2")));
 	world_fence_fails(world, NULL);
 	world_settle(world, 130000);
+	CU_ASSERT_EQUAL(standing_of(world, 1).unproven, 0);
 	TRACE_EXPECT(world, "power of n2 off, by n1\n");
 	CU_ASSERT(is_open(world, 1));
 	world_free(world);
