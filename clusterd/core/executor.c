@@ -140,6 +140,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	local->job = news->job;
 	replace_string(&local->reason, news->reason);
 	replace_string(&local->text, news->text);
+	exec_volume_explain(core, vm, local);
 	exec_self_fence_explain(core, local);
 	exec_learn_emptied(local, news);
 	local->upkeep.has_crashed |= news->state == WIRE__DOMAIN_NEWS__STATE__RUNNING &&

@@ -460,6 +460,8 @@ void exec_drop_ended_session(struct core *core, struct update *update);
 void exec_self_fence_news(struct core *core, const Wire__BeatsState *state);
 /* Names self-fencing as the cause if the guest has died when the lease was lost. */
 void exec_self_fence_explain(const struct core *core, struct local_vm *local);
+/* volume/exec_volume.c: the same for a guest that dies while the node is cut off from its disk. */
+void exec_volume_explain(const struct core *core, const Wire__Vm *vm, struct local_vm *local);
 /*
  * This machine is about to be reset, since what its guests wrote may still be on its way to a disk.
  * Until then they must not be reported gone.

@@ -1028,7 +1028,7 @@ static void evict(struct host *host)
 		if (!domain->vm || !exists(domain) || !domain->on_lun)
 			continue;
 		tell(host, "%s is evicted", domain->name);
-		end(host, domain, WIRE__VM_REPORT__CAUSE__KILLED);
+		end(host, domain, WIRE__VM_REPORT__CAUSE__CRASHED);
 	}
 }
 

@@ -19,6 +19,7 @@
 #include "csv/reconcile.h"
 #include "csv/vm_lease.h"
 #include "csv/volume.h"
+#include "messages/quorum.h"
 #include "messages/volume.h"
 #include "wire/message.h"
 
@@ -90,6 +91,27 @@ static bool is_cut_off(const Wire__VolumeMember *member)
 	return member && !member->let_go &&
 	       (member->right == WIRE__VOLUME_MEMBER__RIGHT__CUTTING ||
 		member->right == WIRE__VOLUME_MEMBER__RIGHT__CUT);
+}
+
+/* The VM agent sees only that QEMU has died, and not that the volume agent has killed it. */
+void exec_volume_explain(const struct core *core, const Wire__Vm *vm, struct local_vm *local)
+{
+	if (local->state != WIRE__DOMAIN_NEWS__STATE__ABSENT ||
+	    local->cause != WIRE__VM_REPORT__CAUSE__CRASHED)
+		return;
+	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
+		const Wire__VolumeNews *news =
+			current_news(idmap_get(&core->executor->volumes, volume->id));
+
+		if (!volume_has_disk_of(volume, vm) ||
+		    !(is_cut_off(volume_member(volume, core->node)) ||
+		      (news && news->access == WIRE__VOLUME_MEMBER__ACCESS__FENCED)))
+			continue;
+		free(local->text);
+		local->text = mem_printf(MSG_FENCE_VOLUME_KILLED_VM, volume->name);
+		return;
+	}
 }
 
 static void say_goal(const struct core *core, const Wire__Volume *volume, uint32_t spent,
