@@ -122,6 +122,8 @@ static void row_of_incident(struct table *table, const json_t *incident, void *c
 			 verdict_of(incident));
 	table_cellf(table, "%zu", recovery_of(incident).vms);
 	cell_recovery(table, incident);
+	if (!*why && *field_text(incident, "proof"))
+		how = field_text(incident, "proof");
 	table_cell(table, *why ? why : how);
 }
 
@@ -324,6 +326,9 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 	line_of_what_is_done(timeline, incident);
 	line_of_pulse(timeline, incident);
 	lines_of_tries(timeline, incident);
+	if (*field_text(incident, "proof"))
+		line_at(timeline, field_number(incident, "proof_ms"), "proof by %s",
+			field_text(incident, "proof"));
 	if (!field_is(incident, "end", "open"))
 		line_at(timeline, field_number(incident, "end_ms"), "%s%s%s", end_of(incident),
 			*text ? ": " : "", text);

@@ -296,6 +296,20 @@ void apply_incident_freed(struct apply *apply, uint32_t node)
 	}
 }
 
+void apply_incident_proof(struct apply *apply, uint32_t node, const char *proof)
+{
+	const Wire__Incident *record =
+		incident_open(apply->state, node, WIRE__INCIDENT__KIND__LOST, 0);
+	Wire__Incident *incident;
+
+	if (!record || !apply_has(apply, FEATURE_INCIDENT_PROOF))
+		return;
+	incident = record_copy(&record->base);
+	keep_text(apply, &incident->proof, proof);
+	incident->proof_ms = incident_age_ms(apply, incident);
+	close_incident(apply, incident);
+}
+
 /* Is the incident open, or so young that what its node finds on its return belongs to it? */
 static bool is_told_of(const struct apply *apply, const Wire__Incident *incident)
 {

@@ -8,6 +8,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/cluster.h"
+#include "messages/quorum.h"
 #include "messages/vm.h"
 
 /* ------------------------------------------------------------------ sources */
@@ -86,12 +87,14 @@ static const struct {
 	bool (*next)(const struct state *state, const Wire__Node *node,
 		     struct proof_source *source);
 	const char *label;
+	const char *in_incident;	/* NULL: the end of the incident says it */
 } kinds[PROOF_KINDS] = {
 	[PROOF_DEVICE] = { .next = next_device, .label = "" },
 	[PROOF_WORD] = { NULL },
-	[PROOF_LEASE] = { MSG_VM_CUT_OFF_ENDED, is_managed, next_lease, "its own watchdog" },
+	[PROOF_LEASE] = { MSG_VM_CUT_OFF_ENDED, is_managed, next_lease, "its own watchdog",
+			  MSG_INCIDENT_PROOF_LEASE },
 	[PROOF_VOLUMES] = { MSG_VM_CUT_OFF, volume_cuts_off, next_volume,
-			    "reservations of volume " },
+			    "reservations of volume ", MSG_INCIDENT_PROOF_VOLUMES },
 	[PROOF_BOOT] = { MSG_NODE_RESTARTED },
 };
 
@@ -129,10 +132,23 @@ static Wire__Operation *note_word(struct apply *apply, const struct proof *proof
 	return op;
 }
 
+static bool frees_any(const struct state *state, const struct proof *proof)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (vm_holds(vm, proof->node) && kinds[proof->kind].frees(state, vm, proof->node))
+			return true;
+	}
+	return false;
+}
+
 void apply_proof(struct apply *apply, const struct proof *proof)
 {
 	Wire__Operation *word = NULL;
 
+	if (kinds[proof->kind].in_incident && frees_any(apply->state, proof))
+		apply_incident_proof(apply, proof->node, kinds[proof->kind].in_incident);
 	if (kinds[proof->kind].why) {
 		apply_node_gone(apply, proof->node, kinds[proof->kind].frees,
 				kinds[proof->kind].why);

@@ -267,6 +267,8 @@ void apply_incident_tried(struct apply *apply, const Wire__Operation *op, bool o
 			  const char *text);
 /* VMs do not run there any more, by their records; the second: one, as the node says. */
 void apply_incident_freed(struct apply *apply, uint32_t node);
+/* A proof that is no power-off has freed VMs of the node. The incident keeps the last one. */
+void apply_incident_proof(struct apply *apply, uint32_t node, const char *proof);
 void apply_incident_vm_ended(struct apply *apply, uint64_t vm, uint32_t node);
 /* One of these VMs runs again. */
 void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node, bool boots);

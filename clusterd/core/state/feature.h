@@ -121,6 +121,7 @@ enum feature {
 	FEATURE_HALF_DEAD = 4,		/* a node says that its disk has failed; node fence */
 	FEATURE_PARTNER_RETRIES = 4,	/* a given-up VM is tried on the next node of its group */
 	FEATURE_CPU_REMEMBERED = 4,	/* a guest still needs CPU features that its node lost */
+	FEATURE_INCIDENT_PROOF = 4,	/* an incident names a proof that is no power-off */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

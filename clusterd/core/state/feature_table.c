@@ -214,6 +214,8 @@ static const struct feature_field fields[] = {
 	{ &wire__operation__descriptor, 605, FEATURE_HALF_DEAD },
 	{ &wire__needs__descriptor, 630, FEATURE_CPU_REMEMBERED },
 	{ &wire__needs__descriptor, 631, FEATURE_CPU_REMEMBERED },
+	{ &wire__incident__descriptor, 640, FEATURE_INCIDENT_PROOF },
+	{ &wire__incident__descriptor, 641, FEATURE_INCIDENT_PROOF },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

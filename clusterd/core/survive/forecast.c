@@ -11,6 +11,9 @@
 #include "wire/limits.h"
 #include "wire/message.h"
 
+/* The most VMs that the plans for all nodes that are lost together may have in sum. */
+enum { PLANNED_VMS_MAX = 10000 };
+
 static void note_total(const struct fate *fate, uint32_t *ret_ms, protobuf_c_boolean *ret_partial)
 {
 	struct span total = outage_total(&fate->outage);
@@ -19,7 +22,21 @@ static void note_total(const struct fate *fate, uint32_t *ret_ms, protobuf_c_boo
 	*ret_partial = fate->to && total.is_partial;
 }
 
-static void forecast_vms(const struct core *core, struct failure failure, Wire__Forecast *forecast)
+/* Nodes that fail together with all of their failure domain have lost its fence devices, too. */
+static enum failure_kind kind_in_the_dark(const struct state *state, const struct failure *failure,
+					  uint32_t node)
+{
+	uint64_t domain = node_usage_domain(state, node) & nodes_up(state);
+
+	if (failure->kind != FAILURE_NODE)
+		return failure->kind;
+	return (domain & (domain - 1)) && !(domain & ~failure->nodes) ? FAILURE_DOMAIN
+								      : FAILURE_POWER;
+}
+
+/* The VMs of all failed nodes compete for places and turns, but only those of one are listed. */
+static void forecast_vms(const struct core *core, struct failure failure, uint32_t node,
+			 Wire__Forecast *forecast)
 {
 	size_t n, most = wire_list_max(&wire__forecast__descriptor, "vms");
 	_cleanup_(freep) struct fate *fates = NULL;
@@ -30,24 +47,35 @@ static void forecast_vms(const struct core *core, struct failure failure, Wire__
 	outlook_place(core->state, &now, &failure, fates, n, NULL, NULL);
 	projected_free(&now);
 	outage_forecast(core->state, &failure, fates, n);
-	forecast->n_vms = n < most ? n : most;
-	forecast->vms = mem_new_array(Wire__VmForecast *, forecast->n_vms);
-	for (size_t i = 0; i < forecast->n_vms; i++) {
-		forecast->vms[i] = wire_new(&wire__vm_forecast__descriptor);
-		forecast->vms[i]->vm = fates[i].vm->id;
-		note_total(&fates[i], &forecast->vms[i]->ms, &forecast->vms[i]->partial);
+	forecast->vms = mem_new_array(Wire__VmForecast *, n < most ? n : most);
+	for (size_t i = 0; i < n && forecast->n_vms < most; i++) {
+		Wire__VmForecast *row;
+
+		if (fates[i].from != node)
+			continue;
+		row = forecast->vms[forecast->n_vms++] = wire_new(&wire__vm_forecast__descriptor);
+		row->vm = fates[i].vm->id;
+		note_total(&fates[i], &row->ms, &row->partial);
 	}
-	if (failure.kind == FAILURE_NODE)
-		failure.kind = FAILURE_POWER;
+	failure.kind = kind_in_the_dark(core->state, &failure, node);
 	outage_forecast(core->state, &failure, fates, n);
-	for (size_t i = 0; i < forecast->n_vms; i++)
-		note_total(&fates[i], &forecast->vms[i]->dark_ms, &forecast->vms[i]->dark_partial);
+	for (size_t i = 0, k = 0; i < n && k < forecast->n_vms; i++) {
+		Wire__VmForecast *row = forecast->vms[k];
+
+		if (row->vm != fates[i].vm->id)
+			continue;
+		note_total(&fates[i], &row->dark_ms, &row->dark_partial);
+		k++;
+	}
 }
 
 Wire__Forecast *forecast_incident(const struct core *core, const Wire__Node *node,
 				  const Wire__Volume *volume)
 {
 	struct failure failure = { FAILURE_NODE, vm_phase_bit((uint32_t)node->id), volume };
+	uint64_t others = nodes_up(core->state) & ~core->standing.ring & ~failure.nodes;
+	size_t planned = state_count(core->state, WIRE__TABLE__TABLE_VM) *
+			 (size_t)__builtin_popcountll(others | failure.nodes);
 	Wire__Forecast *forecast;
 
 	if (feature_level(core->state) < FEATURE_OUTAGES || node->state != WIRE__NODE__STATE__UP)
@@ -59,8 +87,9 @@ Wire__Forecast *forecast_incident(const struct core *core, const Wire__Node *nod
 		failure.kind = FAILURE_PATH;
 	forecast = wire_new(&wire__forecast__descriptor);
 	forecast->notice_ms = failure_times_of(core->state, &failure, (uint32_t)node->id).notice.ms;
-	/* A plan for each of many lost nodes would delay their failover. */
-	if (!(nodes_up(core->state) & ~core->standing.ring & ~failure.nodes))
-		forecast_vms(core, failure, forecast);
+	failure.nodes |= others;
+	/* A plan for each of many lost nodes would delay the failover of a large cluster. */
+	if (!others || (!failure.volume && planned <= PLANNED_VMS_MAX))
+		forecast_vms(core, failure, (uint32_t)node->id, forecast);
 	return forecast;
 }

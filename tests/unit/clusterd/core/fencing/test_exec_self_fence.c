@@ -3,11 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/control/derived_state.h"
+#include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/fencing/network_disks.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/volume.h"
+#include "messages/cluster.h"
 #include "messages/fence.h"
+#include "messages/quorum.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/volume_fixture.h"
 #include "tests/unit/trace_expect.h"
@@ -261,6 +265,38 @@ static void test_lost_majority_still_kills(void)
 	world_settle(world, 10000);
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_SELF_FENCE_KILLED_VM), 1);
 	world_free(world);
+}
+
+/* A rack of two nodes fails with its BMCs. The proof is on record from level 4 on. */
+static void test_incident_of_a_rack(void)
+{
+	for (uint32_t level = FEATURE_THIRD; level <= FEATURE_INCIDENT_PROOF; level++) {
+		struct world *world = begin(5);
+		struct view_source source = { .node = 1 };
+		char why[JUDGE_WHY_SIZE];
+
+		world_raise_level(world, level);
+		world_kill_node(world, 4);
+		world_kill_node(world, 5);
+		world_settle(world, 60000);
+		source.state = core_state(world_core(world, 1));
+		core_standing(world_core(world, 1), &source.standing);
+		for (unsigned n = 4; n <= 5; n++) {
+			const Wire__Incident *incident = incident_of(source.state, n);
+
+			CU_ASSERT_FATAL(incident && incident->n_vms == 1);
+			CU_ASSERT_PTR_NOT_NULL_FATAL(incident->vms[0]->forecast);
+			CU_ASSERT(incident->vms[0]->forecast->dark_ms > 20000);
+			derived_node_why(&source, state_node(source.state, n), why, sizeof(why));
+			CU_ASSERT(said_has(why, SAID(MSG_NODE_ENDED_VMS)));
+		}
+		world_start_node(world, 5);
+		world_settle(world, 10000);
+		CU_ASSERT_EQUAL(said_has(incident_of(core_state(world_core(world, 1)), 5)->proof,
+					 SAID(MSG_INCIDENT_PROOF_LEASE)),
+				level == FEATURE_INCIDENT_PROOF);
+		world_free(world);
+	}
 }
 
 /* When two of three are left, neither could be helped by the other: the next death ends nothing. */
@@ -568,6 +604,7 @@ UNIT_MAIN("clusterd/core/fencing/exec_self_fence", { "cut off", test_cut_off },
 	  { "a stopped daemon backs no lease", test_stopped_daemon_backs_no_lease },
 	  { "a leave keeps other leases", test_leave_keeps_other_leases },
 	  { "a lost majority still kills", test_lost_majority_still_kills },
+	  { "the incident of a rack", test_incident_of_a_rack },
 	  { "removed", test_removed }, { "just enough", test_just_enough },
 	  { "no daemon", test_no_daemon }, { "off", test_off }, { "disarmed", test_disarmed },
 	  { "disarm warns", test_disarm_warns },

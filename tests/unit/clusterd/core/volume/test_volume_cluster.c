@@ -4,12 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clusterd/control/derived_state.h"
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/executor_private.h"
 #include "clusterd/core/fencing/incident.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/vm_lease.h"
 #include "messages/cluster.h"
+#include "messages/quorum.h"
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "tests/trace/world.h"
@@ -261,6 +264,7 @@ static void test_restarts_by_storage(void)
 			    "n3: web1 is evicted\n"
 			    "n3: web2 is evicted\n"
 			    "n3: web2 starts\n");
+	CU_ASSERT_EQUAL(world_events(world, 1, MSG_FENCE_VOLUME_KILLED_VM, "volume=data1"), 1);
 	CU_ASSERT_NOT_EQUAL(world_vm(world, "web1")->owner, 3);
 	CU_ASSERT_EQUAL(world_vm(world, "web1")->n_maybe, 1);
 	CU_ASSERT_EQUAL(world_vm(world, "web2")->phase, WIRE__VM__PHASE__RUN);
@@ -269,6 +273,27 @@ static void test_restarts_by_storage(void)
 					 MSG_VOLUME_TAKEN_OVER_WAITS,
 					 MSG_VOLUME_LOCKS_NOT_TAKEN_OVER, MSG_LUN_PATHS_DOWN),
 			0);
+	world_free(world);
+}
+
+/* The node stays lost, and its incident says what has freed its VM. */
+static void test_incident_names_the_cut(void)
+{
+	struct world *world = begin();
+	struct view_source source = { .node = 1 };
+	char why[JUDGE_WHY_SIZE];
+
+	world_raise_level(world, FEATURE_INCIDENT_PROOF);
+	world_fence_fails(world, "no answer");
+	CU_ASSERT_STRING_EQUAL(world_add_vm_on(world, "web1", WORLD_LUN "web1.raw", NULL), "");
+	volume_fixture_put(world, "web1", 3);
+	world_kill_node(world, 3);
+	world_settle(world, 60000);
+	source.state = core_state(world_core(world, 1));
+	core_standing(world_core(world, 1), &source.standing);
+	derived_node_why(&source, state_node(source.state, 3), why, sizeof(why));
+	CU_ASSERT(said_has(why, SAID(MSG_NODE_UNFENCED_CUT_OFF)));
+	CU_ASSERT(said_has(incident_of(source.state, 3)->proof, SAID(MSG_INCIDENT_PROOF_VOLUMES)));
 	world_free(world);
 }
 
@@ -956,6 +981,7 @@ UNIT_MAIN("clusterd/core/volume/volume_cluster", { "complaint", test_complaint }
 	  { "comes-online", test_comes_online }, { "chap", test_chap },
 	  { "owner-moves", test_owner_moves }, { "taken-offline", test_taken_offline },
 	  { "node-dies", test_node_dies }, { "restarts-by-storage", test_restarts_by_storage },
+	  { "incident-names-the-cut", test_incident_names_the_cut },
 	  { "stranded", test_stranded }, { "refused", test_refused }, { "rival", test_rival },
 	  { "leaves-no-lease", test_leaves_no_lease }, { "taken-over", test_taken_over },
 	  { "taken-over-blindly", test_taken_over_blindly },
