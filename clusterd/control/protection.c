@@ -193,6 +193,12 @@ static void say_budget(const struct fence_budget *budget, char *ret, size_t size
 	snprintf(ret, size, MSG_PROTECT_BUDGET, used);
 }
 
+/* The node is not known to be gone, so its death would be news. */
+static bool is_watched(const struct view_source *source, const Wire__Node *owner)
+{
+	return owner->state == WIRE__NODE__STATE__DAEMON_DOWN || derived_node_here(source, owner);
+}
+
 /* Can the death of its node be proven, now and if it came now? by_cut: the LUNs are a proof. */
 static bool death_is_provable(const struct view_source *source, const Wire__Node *owner,
 			      bool by_cut, char *ret_why, size_t size)
@@ -201,8 +207,7 @@ static bool death_is_provable(const struct view_source *source, const Wire__Node
 
 	if (owner->state == WIRE__NODE__STATE__LEFT)
 		snprintf(ret_why, size, MSG_PROTECT_LEFT, owner->name);
-	else if (owner->state != WIRE__NODE__STATE__DAEMON_DOWN &&
-		 !derived_node_here(source, owner))
+	else if (!is_watched(source, owner))
 		snprintf(ret_why, size, MSG_PROTECT_NODE_STATE, owner->name,
 			 derived_node_state(source, owner));
 	else if (disarm_left_ms(source->state, source->standing.clock_ms))
@@ -256,12 +261,11 @@ static bool witness_serves(const struct view_source *source, uint64_t nodes, cha
 
 static size_t voters_present(const struct view_source *source, uint64_t among)
 {
-	const Wire__Cluster *cluster = state_cluster(source->state);
 	size_t n = 0;
 
-	for (size_t i = 0; i < cluster->n_voters; i++)
-		n += (source->standing.members & among & vm_phase_bit(cluster->voters[i])) &&
-		     !node_disk_hangs(source->state, cluster->voters[i]);
+	for (uint64_t left = derived_voters(source) & source->standing.members & among; left;
+	     left &= left - 1)
+		n += !node_disk_hangs(source->state, plan_lowest(left));
 	return n;
 }
 
@@ -301,13 +305,6 @@ static bool others_can_act(const struct view_source *source, const Wire__Node *o
 	}
 	return !state_voter(source->state, (uint32_t)owner->id) ||
 	       witness_serves(source, others, ret_why, size);
-}
-
-static void name_nodes(const struct state *state, uint64_t nodes, struct buf *out)
-{
-	for (uint64_t left = nodes; left; left &= left - 1)
-		buf_printf(out, "%s%s", left == nodes ? "" : left & (left - 1) ? ", " : " and ",
-			   node_name(state, plan_lowest(left)));
 }
 
 /* With placement.failure_unit=domain, room is of no use without the quorum and a proof. */
@@ -355,8 +352,8 @@ void protect_room(const struct view_source *source, char *ret_why, size_t size)
 		missing |= vm_phase_bit(cluster->voters[i]) & ~source->standing.members;
 	if (!missing || voters_present(source, ~dead) >= voters_needed(source))
 		return;
-	name_nodes(source->state, dead, &dead_names);
-	name_nodes(source->state, missing, &missing_names);
+	nodes_say(source->state, dead, &dead_names);
+	nodes_say(source->state, missing, &missing_names);
 	record_linef(ret_why, size, MSG_PROTECT_NO_QUORUM_LEFT, buf_str(&dead_names),
 		     buf_str(&missing_names));
 }
@@ -686,6 +683,24 @@ static bool is_looked_after(const struct view_source *source, const Wire__Vm *vm
 	return false;
 }
 
+/*
+ * A missing voter also takes proofs away: its key, and the leases that it backed. Then the quorum
+ * is the cause. With all voters here it is the other way round: a second node votes only once it
+ * can be fenced.
+ */
+static bool others_take_over(const struct view_source *source, const Wire__Vm *vm,
+			     const Wire__Node *owner, char *ret_why, size_t size)
+{
+	const Wire__Cluster *cluster = state_cluster(source->state);
+
+	if (cluster && is_watched(source, owner) &&
+	    voters_present(source, UINT64_MAX) < cluster->n_voters)
+		return others_can_act(source, owner, ret_why, size) &&
+		       vm_is_freed(source, vm, owner, ret_why, size);
+	return vm_is_freed(source, vm, owner, ret_why, size) &&
+	       others_can_act(source, owner, ret_why, size);
+}
+
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size)
 {
@@ -704,8 +719,7 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 	    derived_vm_awaits_daemon(source, vm, ret_why, size))
 		return NOT_PROTECTED;
 	if (why || !is_looked_after(source, vm, owner, ret_why, size) ||
-	    !vm_is_freed(source, vm, owner, ret_why, size) ||
-	    !others_can_act(source, owner, ret_why, size) ||
+	    !others_take_over(source, vm, owner, ret_why, size) ||
 	    protect_judge_restart(source, vm, vm->owner, ret_why, size) != PROTECTED ||
 	    !keeps_its_place(source, vm, ret_why, size))
 		return NOT_PROTECTED;

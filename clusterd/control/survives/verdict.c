@@ -9,6 +9,7 @@
 #include "clusterd/control/live_migration.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/control/survives/outage_view.h"
+#include "clusterd/core/cluster/choose_voters.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/isolation.h"
 #include "clusterd/core/fencing/self_fence.h"
@@ -92,6 +93,8 @@ bool survives_scene_begin(struct survives_scene *scene, const struct view_source
 		buf_printf(why, MSG_SURVIVES_NOT_UP, drained->name);
 		return false;
 	}
+	scene->source.assumed_voters =
+		choose_voters_after_drain(source->state, (uint32_t)drained->id);
 	stuck = assume_drain(scene, plan_bit((uint32_t)drained->id), is_off);
 	if (stuck)
 		buf_printf(why, MSG_SURVIVES_STUCK, drained->name, stuck->name, drained->name);
@@ -229,6 +232,8 @@ static uint32_t winner_of_split(const struct survives_scene *scene)
 
 	if (cluster->n_voters > 2)
 		return 0;
+	if (cluster->n_voters == 1)
+		return plan_lowest(derived_voters(&scene->source));
 	if (!(scene->projected.assignment->nodes & scene->nodes & plan_bit(first)))
 		return last;
 	if (!(scene->projected.assignment->nodes & scene->nodes & plan_bit(last)))

@@ -139,6 +139,9 @@ static void test_protected(void)
 		  "no other node could take it: n2 takes no VMs (placement=no)" },
 		{ { RUNS, .owner = 1 }, STATE(UP), STATE(LOST), 0, 0, 0, 2, 3, NOT_PROTECTED,
 		  "no further node may fail: 2 of 3 voters up, 2 needed" },
+		/* A missing voter comes before a missing proof. */
+		{ { RUNS, .owner = 2 }, UP_BOTH, 0, 0, 0, 4, 3, NOT_PROTECTED,
+		  "no further node may fail: 2 of 3 voters up, 2 needed" },
 		{ { RUNS, .owner = 1 }, STATE(UP), STATE(NEW), 0, 0, 0, 0, 3, NOT_PROTECTED,
 		  "no other node could take it: n2 is not up" },
 		{ { RUNS, .owner = 1 }, UP_BOTH, 0, 1, 0, 0, 3, NOT_PROTECTED, "no quorum" },

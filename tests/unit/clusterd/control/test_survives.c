@@ -99,6 +99,17 @@ static void test_planned_work(void)
 	world_free(world);
 }
 
+/* The fourth node would take the vote of the one that is drained, if it may. */
+static void test_vote_is_handed_over(void)
+{
+	struct world *world = begin(4, "gfs2");
+
+	CU_ASSERT(says(row_of(world, "node/n2", ",'node':'n3','off':true"), "ok", 0, 2, ""));
+	world_set_node(world, "n4", "vote", "no");
+	CU_ASSERT(says(row_of(world, "node/n2", ",'node':'n3','off':true"), "critical", 2, 0, ""));
+	world_free(world);
+}
+
 static void test_times(void)
 {
 	struct world *world = begin(3, "nfs");
@@ -178,6 +189,7 @@ UNIT_MAIN("clusterd/control/survives",
 	  { "witness", test_witness },
 	  { "volumes", test_volumes },
 	  { "planned-work", test_planned_work },
+	  { "vote-is-handed-over", test_vote_is_handed_over },
 	  { "times", test_times },
 	  { "turns-on-volume", test_turns_on_volume },
 	  { "admission-by-domain", test_admission_by_domain })
