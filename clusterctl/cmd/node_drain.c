@@ -87,6 +87,18 @@ static json_t *say_missing_cds(struct ctl *ctl, const char *node)
 	return named;
 }
 
+/* A real drain gets this warning with its answer. */
+static void say_quorum_at_risk(struct ctl *ctl, const char *name)
+{
+	struct ctl_error error = { 0 };
+	json_auto_t *node = NULL;
+
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "node", "name", name), &node, &error))
+		ctl_error_free(&error);
+	if (*field_text(node, "drain_warning"))
+		ctl_say("Warning: %s", field_text(node, "drain_warning"));
+}
+
 /* The id of the newest event; 0: it is not known. */
 static json_int_t newest_event(struct ctl *ctl)
 {
@@ -166,6 +178,7 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 			job_warn_of_running(ctl, name);
 			say_not_live(ctl, change.name);
 			named = say_missing_cds(ctl, change.name);
+			say_quorum_at_risk(ctl, change.name);
 		}
 		return plan_query_answer(ctl, &question, change.name);
 	}

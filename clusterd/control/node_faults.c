@@ -3,6 +3,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/cluster/choose_voters.h"
 #include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/log/voters.h"
 #include "clusterd/core/state/record.h"
@@ -114,27 +115,31 @@ json_t *node_faults_of_volumes(const struct view *view)
 	return list;
 }
 
-/* A node is drained in order to be switched off, so drained voters count as gone. */
+char *node_faults_of_drain(const struct state *state, const Wire__Node *node)
+{
+	uint32_t id = (uint32_t)node->id;
+	struct voters voters;
+	size_t left, needed;
+
+	if (!state_voter(state, id) || node->witness || state_cluster(state)->halt ||
+	    state_count(state, WIRE__TABLE__TABLE_NODE) < 2)
+		return NULL;
+	state_voters(state, &voters);
+	left = choose_voters_left_by_drain(state, id);
+	/* One of two voters goes on alone once it has won the witness, or the other is off. */
+	needed = voters.n == 2 && (witness_in_force(state) || node_proving_device(state, id))
+			 ? 1
+			 : voters_majority(&voters);
+	return left < needed
+		       ? mem_printf(MSG_DRAIN_COSTS_QUORUM, node->name, left, voters.n, needed)
+		       : NULL;
+}
+
 char *node_faults_warning_of(const struct state *state, const Wire__Command *command)
 {
 	const Wire__Node *node = command->body_case == WIRE__COMMAND__BODY_NODE_DRAIN
 					 ? state_node_named(state, command->node_drain->name)
 					 : NULL;
-	struct voters voters;
-	size_t left = 0;
 
-	if (!node || state_cluster(state)->halt || witness_in_force(state))
-		return NULL;
-	state_voters(state, &voters);
-	for (size_t i = 0; i < voters.n; i++) {
-		const Wire__Node *other = state_node(state, voters.nodes[i]);
-
-		left += other && other != node && other->state == WIRE__NODE__STATE__UP &&
-			!other->drained;
-	}
-	if (voters.n < 2 || left >= voters_majority(&voters) ||
-	    !(voters_nodes(&voters) & vm_phase_bit((uint32_t)node->id)))
-		return NULL;
-	return mem_printf(MSG_DRAIN_COSTS_QUORUM, node->name, left, voters.n,
-			  voters_majority(&voters));
+	return node ? node_faults_of_drain(state, node) : NULL;
 }

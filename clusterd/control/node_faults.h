@@ -11,7 +11,9 @@ json_t *node_faults_of_hardware(const struct view *view);
 /* The NFS and directory volumes that a node has lost while its VMs need them, at most 20. */
 json_t *node_faults_of_volumes(const struct view *view);
 
-/* The warning for a command that drains a node which the quorum needs, or NULL. */
+/* The warning that the quorum needs a node that is to be drained, or NULL. Free it. */
+char *node_faults_of_drain(const struct state *state, const Wire__Node *node);
+/* The same for a command, if it drains a node. */
 char *node_faults_warning_of(const struct state *state, const Wire__Command *command);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "clusterd/control/drain_progress.h"
 #include "clusterd/control/key_faults.h"
+#include "clusterd/control/node_faults.h"
 #include "clusterd/control/protection.h"
 #include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/fencing/proof.h"
@@ -41,6 +42,13 @@ static json_t *view_node_unprovable(const struct view *view)
 
 	protect_node(view->source->state, (uint32_t)node->id, why, sizeof(why));
 	return view_text(why);
+}
+
+static json_t *view_node_drain_warning(const struct view *view)
+{
+	_cleanup_(freep) char *warning = node_faults_of_drain(view->source->state, view->record);
+
+	return view_text(warning ?: "");
 }
 
 static json_t *view_node_seen(const struct view *view)
@@ -494,6 +502,9 @@ static const struct view_field node_fields[] = {
 	  "why the node could not be fenced, according to the last test of its fence device or "
 	  "watchdog; or why it cannot fence other nodes",
 	  view_node_unprovable },
+	{ "drain_warning", TEXT,
+	  "why the cluster would lose its quorum if the node were drained and switched off",
+	  view_node_drain_warning },
 	{ "proofs", OBJECTS,
 	  "the methods that could fence the node if it failed now", view_node_proofs,
 	  &proof_table },
