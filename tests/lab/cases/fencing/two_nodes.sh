@@ -57,3 +57,18 @@ lab exec n1 ip route del blackhole 10.77.0.2/32
 lab exec n2 ip route del blackhole 10.77.0.1/32
 until_true "both are up" all_up
 equal "where two-a is" n2 "$(owner two-a)"
+
+note "n2 dies with its BMC: n1 names the way out"
+via=n1
+until_true "both vote" both_vote
+lab bmc n2 cut
+lab kill n2
+names_confirm_dead() { { ctl "$@" 2>&1 || true; } | grep 'clusterctl node confirm-dead n2'; }
+until_true "vm list names it" names_confirm_dead vm list
+until_true "status names it" names_confirm_dead status
+has "the answer" 'n2 is considered off; any VMs' "$(ctl node confirm-dead n2 --yes n2-is-off 2>&1)"
+until_true "two-a runs on n1" runs_on two-a n1
+has "why it is not protected" '1 of 2 voters up' "$(ctl vm show two-a)"
+lab bmc n2 join
+lab start n2
+until_true "both are up" all_up
