@@ -194,7 +194,7 @@ static bool voters_follow(struct world *world)
 	return !able || voters.n == choose_voters_wanted(state);
 }
 
-/* No drained node votes while another could. A failure domain may forbid that. */
+/* No drained node votes while another could. A failure domain or a device may forbid that. */
 static bool votes_are_handed_over(struct world *world)
 {
 	const struct state *state = invariants_state(world->invariants);
@@ -208,7 +208,9 @@ static bool votes_are_handed_over(struct world *world)
 		else
 			other_could |= node->state == WIRE__NODE__STATE__UP && !node->drained &&
 				       node_may_vote(node) && !node->failure_domain[0] &&
-				       !node->quarantine && !node->rehearsal;
+				       !node->quarantine && !node->rehearsal &&
+				       (state_cluster(state)->n_voters > 1 ||
+					!node_proving_device(state, (uint32_t)node->id));
 	}
 	return !drained_votes || !other_could || state_cluster(state)->halt;
 }

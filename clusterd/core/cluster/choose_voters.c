@@ -276,6 +276,26 @@ static bool domain_gains_majority(const struct state *state, uint64_t old, uint6
 	       count_in_domain(state, old, id) - 1 <= half;
 }
 
+/* The death of the only voter frees no VM, so the one node with a device must not become that. */
+static bool ends_failover(const struct state *state, uint64_t voters, uint32_t id, uint32_t heir)
+{
+	return voters == vm_phase_bit(id) && node_proving_device(state, heir) &&
+	       !node_proving_device(state, id);
+}
+
+/* Only its own daemon moves a node's lease to the new voters. */
+static bool is_a_lease_stuck(const struct state *state)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (node->state == WIRE__NODE__STATE__DAEMON_DOWN && node->self_fence &&
+		    node->self_fence->lease_ms)
+			return true;
+	}
+	return false;
+}
+
 /* The node that takes the vote of a drained voter; 0: none may. */
 static uint32_t choose_heir(const struct state *state, const struct voter_candidates *view,
 			    uint64_t voters, uint64_t drained, uint32_t id)
@@ -289,6 +309,7 @@ static uint32_t choose_heir(const struct state *state, const struct voter_candid
 		if (!node)
 			return 0;
 		if (!node->disk_hangs && !node->rehearsal && !node->quarantine &&
+		    !ends_failover(state, voters, id, heir) &&
 		    !domain_gains_majority(state, voters, rest | vm_phase_bit(heir), heir))
 			return heir;
 		unfit |= vm_phase_bit(heir);
@@ -304,7 +325,7 @@ static uint32_t to_relieve(const struct state *state, const struct voter_candida
 			   uint64_t voters, uint64_t drained, uint32_t *ret_heir)
 {
 	if (!(voters & drained) || state_cluster(state)->halt ||
-	    feature_possible(state) < FEATURE_FOURTH)
+	    feature_possible(state) < FEATURE_FOURTH || is_a_lease_stuck(state))
 		return 0;
 	for (int here = 0; here <= 1; here++)
 		for (uint32_t id = 1; id <= NODE_MAX; id++) {
@@ -340,13 +361,16 @@ static bool voters_spread(const struct state *state, const struct voter_candidat
 			  uint64_t *nodes, char *ret_why, size_t size)
 {
 	uint32_t id = choose_worst(state, view, *nodes), successor;
-	uint64_t rest = *nodes & ~vm_phase_bit(id);
+	uint64_t rest = *nodes & ~vm_phase_bit(id), drained = drained_nodes(state);
 
 	for (uint32_t voter = 1; voter <= NODE_MAX; voter++)
 		if ((*nodes & vm_phase_bit(voter)) && !can_vote(state, view, voter))
 			return false;
-	/* A drained node would hand the vote back. */
-	successor = choose_new(state, view, *nodes | drained_nodes(state), rest);
+	successor = choose_new(state, view, *nodes, rest);
+	/* A drained node is passed over only if it would hand the vote on again. */
+	if (successor && (drained & vm_phase_bit(successor)) &&
+	    choose_heir(state, view, rest | vm_phase_bit(successor), drained, successor))
+		successor = choose_new(state, view, *nodes | drained, rest);
 	if (!successor || count_in_domain(state, rest | vm_phase_bit(successor), successor) >=
 			     count_in_domain(state, *nodes, id))
 		return false;

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/cluster/choose_voters.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
@@ -579,6 +580,23 @@ static const Wire__Operation *drain_find_restart(const struct core *core, const 
 	return NULL;
 }
 
+/* A shutdown follows the end of its drain at once, and its warning has counted on the heir. */
+static bool awaits_hand_over(struct core *core, const Wire__Node *node, struct update *update)
+{
+	enum { HAND_OVER_MS = 10000 };
+	struct watched_node *watched = &core->leader->nodes[node->id];
+	uint32_t id = (uint32_t)node->id;
+
+	if (!state_voter(core->state, id) ||
+	    (choose_voters_after_drain(core->state, id) & vm_phase_bit(id)))
+		return false;
+	if (watched->handing_op != node->drain->op) {
+		watched->handing_op = node->drain->op;
+		watched->handing_ms = core->now_ms;
+	}
+	return !leader_lasted(core, watched->handing_ms, HAND_OVER_MS, update);
+}
+
 static void drain_propose_end(struct core *core, const struct drain *drain, struct update *update)
 {
 	struct watched_node *watched = &core->leader->nodes[drain->node->id];
@@ -587,7 +605,8 @@ static void drain_propose_end(struct core *core, const struct drain *drain, stru
 	const Wire__Operation *restart;
 	char text[2 * WIRE_TEXT_MAX];
 
-	if (leader_proposed_lately(core, &watched->drained_ms, update))
+	if (awaits_hand_over(core, drain->node, update) ||
+	    leader_proposed_lately(core, &watched->drained_ms, update))
 		return;
 	restart = drain->there ? NULL : drain_find_restart(core, drain);
 	if (drain->down)

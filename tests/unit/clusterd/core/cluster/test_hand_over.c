@@ -167,9 +167,60 @@ static void test_every_crash_point(void)
 	}
 }
 
+static void test_drain_waits(void)
+{
+	struct world *world = world_new(5);
+
+	world_set_cluster(world, "cluster.voters", "3");
+	world_settle(world, 10000);
+	drain(world, "n1");
+	drain(world, "n3");
+	while (state_node(core_state(world_core(world, 2)), 3)->drain)
+		world_tick(world);
+	CU_ASSERT_EQUAL(voters_at(world, 2), 0x1a);
+	world_free(world);
+}
+
+/* A node with placement=no may be there only to break the tie between two rooms. */
+static void test_spread_to_drained_node(void)
+{
+	static const char *const domains[] = { "a", "a", "b", "c" };
+	struct world *world = world_new(4);
+
+	world_set_node(world, "n4", "placement", "no");
+	for (unsigned i = 0; i < ARRAY_SIZE(domains); i++)
+		world_set_node(world, (const char[]){ 'n', (char)('1' + i), '\0' },
+			       "domain", domains[i]);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(voters_at(world, 3) & 0xc, 0xc);
+	CU_ASSERT_EQUAL(world_events(world, 3, MSG_VOTERS_REPLACED), 0);
+	world_free(world);
+}
+
+static void test_stuck_lease(void)
+{
+	struct world *world = world_new(5);
+
+	world_set_cluster(world, "cluster.voters", "3");
+	world_set_cluster(world, "fence.self", "yes");
+	world_settle(world, 20000);
+	world_kill_daemon(world, 5);
+	world_settle(world, 10000);
+	drain(world, "n3");
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(voters_at(world, 2), 0x7);
+	world_start_daemon(world, 5);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(voters_at(world, 2), 0xb);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/cluster/hand_over",
 	  { "another failure is survived", test_survives_another_failure },
 	  { "leases follow", test_leases_follow },
 	  { "shutdowns kill no guest", test_shutdowns_kill_no_guest },
 	  { "not in a stopped cluster", test_not_in_a_stopped_cluster },
-	  { "every crash point", test_every_crash_point })
+	  { "every crash point", test_every_crash_point },
+	  { "a drain waits for it", test_drain_waits },
+	  { "spreading takes a drained node", test_spread_to_drained_node },
+	  { "not while a lease is stuck", test_stuck_lease })
