@@ -289,6 +289,10 @@ static bool others_can_act(const struct view_source *source, const Wire__Node *o
 	uint64_t others = ~vm_phase_bit((uint32_t)owner->id);
 	struct view_source after = *source;
 
+	if (source->standing.stalled) {
+		snprintf(ret_why, size, "%s", source->standing.stalled);
+		return false;
+	}
 	if (source->standing.disputed) {
 		snprintf(ret_why, size, MSG_PROTECT_DISPUTED);
 		return false;
@@ -617,7 +621,9 @@ bool protect_goes_on(const struct view_source *source, const struct failure *fai
 	size_t left = voters_present(source, ~failure->nodes);
 
 	ret_why[0] = '\0';
-	if (source->standing.disputed)
+	if (source->standing.stalled)
+		snprintf(ret_why, size, "%s", source->standing.stalled);
+	else if (source->standing.disputed)
 		snprintf(ret_why, size, MSG_PROTECT_DISPUTED);
 	else if (left < voters_needed(source))
 		snprintf(ret_why, size, MSG_SURVIVES_NO_MAJORITY, left, cluster->n_voters);

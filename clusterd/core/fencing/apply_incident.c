@@ -164,6 +164,7 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 			  uint64_t missing_ms)
 {
 	uint64_t stranded_ms = stranded_since_ms(apply, node);
+	_cleanup_(freep) char *order = apply_ordered_off_reason(apply, node);
 	Wire__Incident *incident;
 
 	apply_ordered_off_gone(apply, node);
@@ -180,7 +181,7 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 	incident = incident_create(apply, WIRE__INCIDENT__KIND__LOST, node, NULL, missing_ms);
 	if (stranded_ms && stranded_ms < incident->clock_ms)
 		incident->notice_ms += incident->clock_ms - stranded_ms;
-	record_text(&incident->reason, reason);
+	record_text(&incident->reason, order ?: reason);
 	/* The record still has the node's state before it was lost. */
 	incident->excused = disarm_left_ms(apply->state, apply->clock_ms) != 0 ||
 			    state_node(apply->state, (uint32_t)node->id)->state ==

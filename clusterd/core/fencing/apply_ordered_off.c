@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The power-off that an administrator orders (ordered_off.h). */
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/half_dead.h"
@@ -131,6 +132,18 @@ void apply_ordered_off_answered(struct apply *apply, const Wire__Operation *op)
 		apply_device_fails(apply, op, why);
 	apply_op_end(apply, op->id, WIRE__OPERATION__OUTCOME__FAILED, "%s", why);
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, op->node, MSG_ORDERED_NOT_OFF, why);
+}
+
+char *apply_ordered_off_reason(const struct apply *apply, const Wire__Node *node)
+{
+	for (size_t i = 0; i < state_running_count(apply->state); i++) {
+		const Wire__Operation *op = state_running_at(apply->state, i);
+
+		if (op->ordered && op->node == node->id)
+			return op->half_dead ? mem_strdup(MSG_HALF_WAS_POWERED_OFF)
+					     : mem_printf(MSG_ORDERED_WAS_POWERED_OFF, op->reason);
+	}
+	return NULL;
 }
 
 void apply_ordered_off_gone(struct apply *apply, const Wire__Node *node)

@@ -87,13 +87,15 @@ static bool restarts_elsewhere(const struct state *state, const struct loads *lo
 	if (lost_files_elsewhere(state, loads_last_of_vm(loads, vm->id), vm, why, sizeof(why)) ||
 	    affinity_has_rival_partner(state, vm, why, sizeof(why)))
 		return false;
+	if (vm->no_ha || vm->unmanaged)
+		return false;
 	for (size_t i = 0; i < n; i++)
 		if (fates[i].vm == vm)
-			return fates[i].to && !vm->no_ha && !vm->unmanaged;
-	return false;
+			return fates[i].to;
+	/* A migration that cannot end any more has kept a place for it on its destination. */
+	return projected_counts(vm) && (vm->queued || vm->phase == WIRE__VM__PHASE__COPYING);
 }
 
-/* A VM that is being stopped or migrated has no fate, and is not killed either. */
 static const Wire__Vm *vm_without_place(const struct state *state, const struct loads *loads,
 					uint64_t ring, uint32_t node)
 {
@@ -124,6 +126,9 @@ bool half_dead_should_fence(const struct state *state, const struct loads *loads
 		return false;
 	vm = vm_without_place(state, loads, ring, (uint32_t)node->id);
 	if (vm)
-		buf_printf(why, MSG_HALF_HELD_VM, vm->name);
+		buf_printf(why,
+			   vm_phase_moving((enum vm_phase)vm->phase) ? MSG_HALF_HELD_MOVING
+								     : MSG_HALF_HELD_VM,
+			   vm->name);
 	return !vm;
 }

@@ -387,6 +387,8 @@ bool apply_is_being_switched(const struct apply *apply, const Wire__Node *node);
 /* apply_ordered_off.c: the third form of fence_test, its device's answer, and its end. */
 apply_fn apply_ordered_off;
 void apply_ordered_off_answered(struct apply *apply, const Wire__Operation *op);
+/* Why the node is gone, if that was ordered; else NULL. Free it. */
+char *apply_ordered_off_reason(const struct apply *apply, const Wire__Node *node);
 void apply_ordered_off_gone(struct apply *apply, const Wire__Node *node);
 bool apply_ordered_off_runs(const struct apply *apply, const Wire__Node *node);
 /* Another node than the target of a recent order is lost: that device is trusted no more. */

@@ -87,7 +87,7 @@ done_ ctl vm migrate $name n2 --live
 
 note "the administrator has chosen the power-off, but a guest could run nowhere else"
 done_ ctl vm set $name owners=n2
-refused 2 "at least 30 s" ctl settings set fence.half_dead_s 5
+refused 1 "at least 30 s" ctl settings set fence.half_dead_s 5
 set_for_now fence.half_dead_s 30
 lab service n2 stop libvirtd
 until_true "status names the obstacle" status_says "does not power the node off by itself, because VM $name would not restart"
@@ -98,6 +98,7 @@ done_ ctl vm set $name owners=all
 until_true "the VM runs elsewhere" other_boot $name "$one_boot"
 ! is_on n2 || fail "n2 still has power"
 has "the events" "is being powered off through bmc-n2, because nothing has looked after its VMs for 30 s" "$(ctl events)"
+has "the incident" "the cluster powered it off" "$(ctl incident show)"
 done_ ctl settings set fence.half_dead_s 0
 done_ ctl node power-on n2
 until_true "all are up" all_up

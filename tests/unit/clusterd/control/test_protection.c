@@ -264,6 +264,9 @@ static void test_protected_of_half(void)
 			       "powered off");
 	source.standing.clock_ms += 600 * 1000;
 	CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)), PROTECTED);
+	source.standing.stalled = "no messages";
+	CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)), NOT_PROTECTED);
+	source.standing.stalled = NULL;
 	source.standing.disputed = "two copies";
 	CU_ASSERT_EQUAL(protect_judge(&source, &vm, why, sizeof(why)), NOT_PROTECTED);
 	CU_ASSERT_STRING_EQUAL(said_words(why),

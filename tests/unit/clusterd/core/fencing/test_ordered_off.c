@@ -216,6 +216,21 @@ static void test_half_dead_not_alone(void)
 	world_free(world);
 }
 
+/* The first thing that an administrator tries must not keep the VM there for good. */
+static void test_half_dead_in_migration(void)
+{
+	struct world *world = begin(3, 2);
+
+	set_half_dead_s(world, 1, "120");
+	world_copy_slowly(world, true);
+	world_move(world, "web", 3, WIRE__VM_MOVE__HOW__LIVE);
+	CU_ASSERT_EQUAL(world_vm(world, "web")->phase, WIRE__VM__PHASE__COPYING);
+	world_kill_daemon(world, 2);
+	pass(world, 200000);
+	CU_ASSERT(!world_has_power(world, 2) && world_runs(world, "web"));
+	world_free(world);
+}
+
 static void report_linked_disk(struct world *world, const char *vm)
 {
 	Wire__GuestLoad guest = WIRE__GUEST_LOAD__INIT, *guests[] = { &guest };
@@ -261,4 +276,5 @@ UNIT_MAIN("clusterd/core/fencing/ordered_off", { "frees the VMs", test_frees_the
 	  { "a half-dead node is powered off only by choice", test_half_dead_only_by_choice },
 	  { "a half-dead node recovers in time", test_half_dead_recovers },
 	  { "a half-dead node is not the only one", test_half_dead_not_alone },
+	  { "a half-dead node is the source of a migration", test_half_dead_in_migration },
 	  { "a guest could not restart elsewhere", test_half_dead_spares_guests })
