@@ -244,7 +244,8 @@ static void run_settle_detached(const struct spec_run *run)
 		const char *path = json_string_value(item);
 
 		if (!run_deletes(run))
-			ctl_say("Warning: the file of a detached disk is kept: %s", path);
+			ctl_say("Warning: the file of a detached disk is kept: %s; a spec does not "
+				"attach it again, but clusterctl vm disk add does", path);
 		else if (!run_owns_file(run, path))
 			ctl_say("Warning: %s is kept, because it is not in a directory of %s", path,
 				run->name);
