@@ -266,6 +266,7 @@ static enum round send_text(struct edit *edit, const char *xml, int *ret_exit)
 	if (cd_image_edit_is_fit(edit->ctl, edit->before, xml, &error) &&
 	    ctl_change(edit->ctl, edit_request(edit, xml), &verdict, &error)) {
 		definition_warn_of_obstacle(xml);
+		definition_warn_of_new_files(edit->before, xml);
 		*ret_exit = change_finish(edit->ctl, verdict, &change);
 		if (cli_has(edit->ctl->call, "plan"))
 			keep_file(edit);

@@ -11,6 +11,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/definition.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
 #include "domain/prerequisites.h"
@@ -126,16 +127,6 @@ bool cd_image_is_fit(struct ctl *ctl, const char *path, struct ctl_error *ret_er
 	return strcmp(real, path) == 0 || cd_link_is_fit(ctl, path, real, ret_error);
 }
 
-/* The daemon refuses a definition that cannot be read. */
-static void cd_list_needs(const char *xml, struct prerequisites *ret)
-{
-	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
-	char why[DOMAIN_WHY_SIZE];
-
-	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0)
-		domain_prerequisites(hardware, ret);
-}
-
 static bool cd_is_listed(const struct prerequisites *list, const char *path)
 {
 	for (size_t i = 0; i < list->n; i++)
@@ -150,8 +141,8 @@ bool cd_image_edit_is_fit(struct ctl *ctl, const char *before, const char *after
 {
 	_cleanup_(domain_prerequisites_free) struct prerequisites old = { 0 }, new = { 0 };
 
-	cd_list_needs(before, &old);
-	cd_list_needs(after, &new);
+	definition_list_needs(before, &old);
+	definition_list_needs(after, &new);
 	for (size_t i = 0; i < new.n; i++) {
 		const struct prerequisite *item = &new.items[i];
 

@@ -12,7 +12,9 @@
 #include "clusterctl/vm/identity.h"
 #include "domain/hyperv.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { VALUES_MAX = 8 }; /* of one key */
 
@@ -297,6 +299,50 @@ void definition_warn_of_obstacle(const char *xml)
 
 	if (obstacle)
 		ctl_say("Warning: %s.", obstacle);
+}
+
+/* The name that the other definition has in the place of this file; NULL: it has the same. */
+static const char *former_name(const struct prerequisites *old, const struct prerequisite *item)
+{
+	const char *name = "";
+
+	for (size_t i = 0; i < old->n; i++) {
+		if (strcmp(old->items[i].name, item->name) == 0)
+			return NULL;
+		if (strcmp(old->items[i].role, item->role) == 0 &&
+		    strcmp(old->items[i].target, item->target) == 0)
+			name = old->items[i].name;
+	}
+	return name;
+}
+
+void definition_list_needs(const char *xml, struct prerequisites *ret)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0)
+		domain_prerequisites(hardware, ret);
+}
+
+void definition_warn_of_new_files(const char *before, const char *after)
+{
+	_cleanup_(domain_prerequisites_free) struct prerequisites old = { 0 }, new = { 0 };
+
+	definition_list_needs(before, &old);
+	definition_list_needs(after, &new);
+	for (size_t i = 0; i < new.n; i++) {
+		const struct prerequisite *item = &new.items[i];
+		bool is_needed = !item->optional && (item->kind == PREREQUISITE_DISK ||
+						     item->kind == PREREQUISITE_FILE);
+		const char *former = is_needed ? former_name(&old, item) : NULL;
+
+		if (former && access(item->name, F_OK) < 0 && errno == ENOENT)
+			ctl_say("Warning: this node cannot find the %s %s, without which the VM "
+				"does not start%s%s",
+				item->role, item->name, *former ? "; until now it was " : "",
+				former);
+	}
 }
 
 int definition_add(struct ctl *ctl, const struct cli_call *call, const char *xml, bool *ret_added)

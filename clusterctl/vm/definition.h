@@ -4,12 +4,17 @@
 #define CLUSTERCTL_VM_DEFINITION_H
 
 #include "clusterctl/client/session.h"
+#include "domain/prerequisites.h"
 
 /* The XML, which the caller frees. */
 bool definition_get(struct ctl *ctl, const char *name, char **ret_xml, struct ctl_error *ret_error);
 
 /* Warns if it has a feature with which its guest cannot migrate. */
 void definition_warn_of_obstacle(const char *xml);
+/* Lists nothing for a definition that cannot be read, which the daemon refuses. */
+void definition_list_needs(const char *xml, struct prerequisites *ret);
+/* Warns of each disk or other file that an edit brings in, and that this node does not find. */
+void definition_warn_of_new_files(const char *before, const char *after);
 
 /* Whether --set of the call says what vm add would take, as far as that is known here. */
 bool definition_check_settings(const struct cli_call *call, struct ctl_error *ret_error);

@@ -98,3 +98,7 @@ done_ ctl vm discard-edit $name
 done_ ctl vm start $name
 equal "its memory and disks" "64 2" "$(vm_of $name '"%d %d" % (d["essence"]["memory_mib"], len(d["essence"]["disks"]))')"
 refused 1 "has no pending edit" ctl vm discard-edit $name
+
+note "a mistyped disk is named at the edit, with the path that it replaces"
+has "the answer" "cannot find the disk [^ ]*/ohter.raw.*until now it was [^ ]*/other.raw" "$(edit 's/other.raw/ohter.raw/' 2>&1)"
+done_ edit 's/ohter.raw/other.raw/'
