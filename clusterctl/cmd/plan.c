@@ -72,8 +72,9 @@ static bool read_nodes(struct cluster_model *snapshot, const char *names,
 		if (ret->kind == PLANNING_DRAIN && !(node & snapshot->up)) {
 			*ret_error = ctl_error_make(
 				EXIT_FAILED, "wrong-state",
-				"%s is not up, so no VM can migrate from it; use plan restart "
-				"instead",
+				"%s is not up, so no VM can migrate from it: clusterctl status "
+				"says what to do, and plan restart shows where its VMs would go if "
+				"it failed",
 				name);
 			return false;
 		}

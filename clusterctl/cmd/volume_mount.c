@@ -76,6 +76,7 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	uint64_t size = (uint64_t)field_number(volume, "size_mib");
 	_cleanup_(freep) char *grows = volume_growing(volume);
 	_cleanup_(freep) char *waits = volume_waits(volume);
+	_cleanup_(freep) char *missing = show_texts(json_object_get(volume, "missing_on"));
 	char text[TEXT_QUANTITY_SIZE];
 
 	show_line(table, "name", field_text(volume, "name"));
@@ -89,6 +90,7 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "reason", field_text(volume, "reason"));
 	show_line(table, "refused", field_text(volume, "refusal"));
 	show_line(table, "note", waits);
+	show_line(table, "missing on", missing);
 	show_line(table, "warning", field_text(volume, "mark_problem"));
 	show_line(table, "owner", field_text(volume, "owner_name"));
 	show_line(table, "disk witness", field_text(volume, "witness"));

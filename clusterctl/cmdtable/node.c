@@ -106,7 +106,7 @@ static const struct cli_command commands[] = {
 		.brief = "power a node on through its fence device",
 		.help = "Asks a fence device to power on a node that is off. The command ends "
 			"when the device has done so; the node rejoins the cluster after it has "
-			"booted.",
+			"booted. The command needs a quorum; without one, use the BMC itself.",
 		.example = "  clusterctl node power-on n3",
 	},
 	{

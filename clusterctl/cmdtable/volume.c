@@ -277,10 +277,10 @@ static const struct cli_command commands[] = {
 		},
 		.run = cmd_image_remove,
 		.brief = "delete an ISO, an image or an orphaned disk",
-		.help = "Deletes a file that volume content lists. It refuses a file that a VM "
-			"uses, that QEMU has open, or that another image is built on. It also "
-			"refuses while that is not known, as when no node can read an image of a "
-			"VM.",
+		.help = "Deletes an ISO, an image or a disk that volume content lists. It refuses "
+			"a file that a VM uses, that QEMU has open, or that another image is built "
+			"on. It also refuses while that is not known, as when no node can read an "
+			"image of a VM.",
 		.example = "  clusterctl image remove data1:iso/debian-13-netinst.iso",
 	},
 };

@@ -191,7 +191,7 @@ static bool is_not_built_on(const struct deletion *deletion, const json_t *file,
 		return true;
 	if (!is_of_vm)
 		return CTL_REFUSE(ret_error, "wrong-state",
-				  "%s is built on %s: delete that image first", id, base);
+				  "%s is built on %s: delete %s first", id, base, id);
 	/* The VM may give the image a wrong format, or its guest may have written that header. */
 	doubt = mem_printf("%s has a qcow2 header that names it, although no VM opens that image "
 			   "as qcow2", id);

@@ -98,7 +98,7 @@ static json_t *failure_fetch_vm(struct ctl *ctl, const char *name)
 	return vm;
 }
 
-static void report_next_step(const char *name, const json_t *vm)
+static void report_next_step(const char *name, const json_t *vm, bool is_new)
 {
 	_cleanup_(freep) char *retry = show_vm_retry(vm, name);
 
@@ -112,8 +112,11 @@ static void report_next_step(const char *name, const json_t *vm)
 	if (field_is(vm, "state", "failed") && *field_text(vm, "image"))
 		ctl_say("To discard the VM's saved memory and boot it from its disks: clusterctl "
 			"vm start %s --cold", name);
-	ctl_say("To check the VM: clusterctl vm show %s. To remove it: clusterctl vm stop %s, then "
-		"clusterctl vm remove %s", name, name, name);
+	if (is_new)
+		ctl_say("To check the VM: clusterctl vm show %s. To remove it: clusterctl vm stop "
+			"%s, then clusterctl vm remove %s", name, name, name);
+	else
+		ctl_say("To check the VM: clusterctl vm show %s", name);
 }
 
 /* "n1, n2: no disk": what several nodes say alike is one line. */
@@ -169,7 +172,7 @@ void start_failure_say(struct ctl *ctl, const json_t *operation, const json_t *c
 			ctl_say("  %s", advice);
 	}
 	if (vm)
-		report_next_step(name, vm);
+		report_next_step(name, vm, is_new);
 	json_decref(lines);
 	json_decref(vm);
 }

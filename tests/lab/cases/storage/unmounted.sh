@@ -17,6 +17,7 @@ refused 1 'already' ctl_on n1 volume add shared dir:/var/vms --declared-shared
 equal "marks after a refusal" 0 "$(marks)"
 done_ ctl_on n1 volume add vms dir:/var/vms --declared-shared
 until_true "n3 lacks the volume" is_missing_on n3
+has "volume show" 'missing on +n3' "$(ctl volume show vms)"
 refused 1 '/var/vms is empty on this node' ctl_on n3 volume mark vms
 mount_share n3
 until_true "all have the volume" is_missing_on ""

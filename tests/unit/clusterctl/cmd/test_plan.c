@@ -118,7 +118,8 @@ static void test_errors(void)
 		{ .line = "plan drain n1,n3 --snapshot -",
 		  .input = ROOMY,
 		  .exit = 1,
-		  .err = "n3 is not up, so no VM can migrate from it; use plan restart instead\n" },
+		  .err = "n3 is not up, so no VM can migrate from it: clusterctl status says what "
+			 "to do, and plan restart shows where its VMs would go if it failed\n" },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
