@@ -55,6 +55,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/stuck.h \
 	%D%/witness.def \
 	%D%/witness.h \
+	%D%/surroundings.def \
+	%D%/surroundings.h \
 	%D%/survive.def \
 	%D%/survive.h \
 	%D%/keys.def \

@@ -31,6 +31,7 @@
 #include "messages/soak.h"
 #include "messages/spec.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 #include "messages/survive.h"
 #include "messages/trial.h"
 #include "messages/tuning.h"
