@@ -119,8 +119,10 @@ static void say_not_moved(struct ctl *ctl, const json_t *operation)
 	vm = change_fetch_vm(ctl, name);
 	if (field_is(vm, "state", "running") && field_is(vm, "owner_name", from))
 		ctl_say("%s stays on %s", name, from);
-	if (fence_hints_is_unreachable(field_text(operation, "text")))
-		ctl_say("Check that libvirt on %s is reachable from %s. To use another address: "
+	if (fence_hints_is_unreachable(field_text(operation, "text")) &&
+	    strcmp(field_message(operation, "text"), "stuck.unreached") != 0)
+		ctl_say("Check that libvirt on %s is reachable from %s, and that no firewall "
+			"blocks its ports (clusterctl validate network). To use another address: "
 			"clusterctl node set %s address=ADDRESS",
 			field_text(operation, "to_name"), from,
 			field_text(operation, "to_name"));

@@ -163,12 +163,17 @@ void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms)
 	close(pidfd);
 }
 
+bool copy_sockets_is_data_port(unsigned long port)
+{
+	return port >= FIRST_PORT && port <= LAST_PORT;
+}
+
 static bool address_to_uri(const struct sockaddr_in6 *address, socklen_t size, char *ret_uri)
 {
 	char host[64];
 	unsigned port = ntohs(address->sin6_port);
 
-	if (port < FIRST_PORT || port > LAST_PORT ||
+	if (!copy_sockets_is_data_port(port) ||
 	    getnameinfo((const struct sockaddr *)address, size, host, sizeof(host), NULL, 0,
 			NI_NUMERICHOST) != 0)
 		return false;
@@ -245,6 +250,42 @@ bool copy_sockets_find_stream(pid_t pid, enum copy_sockets_end end,
 	if (fd >= 0)
 		close(fd);
 	return fd >= 0;
+}
+
+static void limit_connect(int pidfd, int number, enum copy_sockets_ports ports)
+{
+	int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0), repeats = CONNECT_REPEATS;
+	struct sockaddr_in6 address = { 0 };
+	struct tcp_info info = { 0 };
+	socklen_t size = sizeof(address), info_size = sizeof(info);
+
+	if (fd < 0)
+		return;
+	/* SO_PEERNAME takes only the exact size of the address, which getsockname() gives. */
+	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &info_size) == 0 &&
+	    info.tcpi_state == STATE_CONNECTING &&
+	    getsockname(fd, (struct sockaddr *)&address, &size) == 0 &&
+	    getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &address, &size) == 0 &&
+	    (ports == COPY_SOCKETS_ANY_PORT || copy_sockets_is_data_port(ntohs(address.sin6_port))))
+		setsockopt(fd, IPPROTO_TCP, TCP_SYNCNT, &repeats, sizeof(repeats));
+	close(fd);
+}
+
+void copy_sockets_limit_connects(pid_t pid, enum copy_sockets_ports ports)
+{
+	int pidfd = (int)syscall(SYS_pidfd_open, pid, 0), number;
+	const struct copy_sockets none = { 0 };
+	ino_t inode;
+	DIR *dir;
+
+	if (pidfd < 0)
+		return;
+	dir = open_descriptors(pid);
+	while (dir && (number = next_new_socket(&none, dir, &inode)) >= 0)
+		limit_connect(pidfd, number, ports);
+	if (dir)
+		closedir(dir);
+	close(pidfd);
 }
 
 /* The connections that it has taken already do not get the filter. */

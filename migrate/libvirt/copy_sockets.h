@@ -40,6 +40,16 @@ enum { COPY_SOCKETS_POSTCOPY_MS = 86400 * 1000 };
  */
 void copy_sockets_limit_accepted(pid_t pid, unsigned silence_ms);
 
+/* Whether the port is in libvirt's default range for the memory and the disks of migrations. */
+bool copy_sockets_is_data_port(unsigned long port);
+
+enum copy_sockets_ports { COPY_SOCKETS_DATA_PORTS, COPY_SOCKETS_ANY_PORT };
+/*
+ * The connections that the process is opening to those ports fail if they get no answer for 7 s, or
+ * for 11 s from Linux 6.5 on. Those that it has opened stay as they are.
+ */
+void copy_sockets_limit_connects(pid_t pid, enum copy_sockets_ports ports);
+
 enum { COPY_SOCKETS_URI_SIZE = 80 };
 enum copy_sockets_end { COPY_SOCKETS_OUTGOING, COPY_SOCKETS_LISTENING };
 

@@ -82,6 +82,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/stuck_cancel.h \
 	%D%/tls_limit.c \
 	%D%/tls_limit.h \
+	%D%/unreached.c \
+	%D%/unreached.h \
 	%D%/vcpu_time.c \
 	%D%/vcpu_time.h \
 	%D%/write_lock.c \
@@ -99,6 +101,7 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_status_repair \
 	tests/unit/migrate/libvirt/test_final_status \
 	tests/unit/migrate/libvirt/test_departure \
+	tests/unit/migrate/libvirt/test_unreached \
 	tests/unit/migrate/libvirt/test_late_write \
 	tests/unit/migrate/libvirt/test_network_disk \
 	tests/unit/migrate/libvirt/test_connection \

@@ -29,6 +29,7 @@
 #include "migrate/libvirt/stale_arrival.h"
 #include "migrate/libvirt/stuck_cancel.h"
 #include "migrate/libvirt/tls_limit.h"
+#include "migrate/libvirt/unreached.h"
 #include "migrate/migration_forecast.h"
 #include "migrate/phase.h"
 #include "migrate/tls_policy.h"
@@ -38,6 +39,7 @@
 enum {
 	PUT_AWAY_MS = 10000,
 	POLL_MS = 50,
+	CONNECT_LOOK_MS = 1000,
 	TELL_MS = 250, /* between two progress reports */
 	LAST_WORD_MS = 1000, /* the abort comes this long before the deadline */
 	MAX_PARAMS = 8,
@@ -63,7 +65,8 @@ struct watcher {
 	struct libvirt_connection link;
 	virDomainPtr domain; /* on link; NULL: not looked up yet */
 	uint64_t lost_ms; /* when link was found to be gone; 0: it is there */
-	pthread_t thread;
+	pthread_t thread, connect_thread;
+	atomic_bool has_memory_gone; /* so all connections are open */
 	pthread_mutex_t lock;
 	pthread_cond_t ended_cond;
 	bool ended;
@@ -555,6 +558,7 @@ static void watch_once(struct watcher *w)
 	    (!w->domain && connection_domain(conn, w->move->uuid, &w->domain) < 0))
 		return;
 	look_at_job(w, w->domain);
+	atomic_store(&w->has_memory_gone, w->processed != 0);
 	watch_tls_limit(w);
 	now_ms = clock_ms();
 	w->aborted = must_abort(w, now_ms);
@@ -569,9 +573,9 @@ static void watch_once(struct watcher *w)
 	stuck_cancel_watch(&w->stuck, conn, w->move->uuid);
 }
 
-static bool wait_for_end(struct watcher *w)
+static bool wait_for_end(struct watcher *w, uint64_t ms)
 {
-	struct timespec until = clock_deadline(POLL_MS);
+	struct timespec until = clock_deadline(ms);
 	bool ended;
 
 	pthread_mutex_lock(&w->lock);
@@ -586,10 +590,42 @@ static void *migration_watch_thread(void *context)
 {
 	struct watcher *w = context;
 
-	while (!wait_for_end(w))
+	while (!wait_for_end(w, POLL_MS))
 		watch_once(w);
 	watcher_disconnect(w);
 	return NULL;
+}
+
+/* The other thread waits for libvirt's lock for as long as libvirtd connects. */
+static void *connect_watch_thread(void *context)
+{
+	struct watcher *w = context;
+
+	while (!wait_for_end(w, CONNECT_LOOK_MS) && !atomic_load(&w->has_memory_gone))
+		unreached_limit_wait(w->move->uuid);
+	return NULL;
+}
+
+/* Tells both threads to end, and waits for the one that never blocks. */
+static void watcher_announce_end(struct watcher *w)
+{
+	pthread_mutex_lock(&w->lock);
+	w->ended = true;
+	pthread_cond_broadcast(&w->ended_cond);
+	pthread_mutex_unlock(&w->lock);
+	pthread_join(w->connect_thread, NULL);
+}
+
+static int watcher_start_threads(struct watcher *w)
+{
+	int r = pthread_create(&w->connect_thread, NULL, connect_watch_thread, w);
+
+	if (r != 0)
+		return r;
+	r = pthread_create(&w->thread, NULL, migration_watch_thread, w);
+	if (r != 0)
+		watcher_announce_end(w);
+	return r;
 }
 
 static int watcher_start(struct watcher *w, const struct migration *move, bool held,
@@ -619,7 +655,7 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 	/* An abort does not reach a channel of multifd that waits for a silent destination. */
 	if ((move->carry || move->method.channels) && qemu_process_find(move->uuid, &pid) == 0)
 		copy_sockets_begin(&w->sockets, pid);
-	r = pthread_create(&w->thread, NULL, migration_watch_thread, w);
+	r = watcher_start_threads(w);
 	if (r != 0) {
 		connection_close(&w->link);
 		copy_sockets_free(&w->sockets);
@@ -629,10 +665,7 @@ static int watcher_start(struct watcher *w, const struct migration *move, bool h
 
 static void watcher_stop(struct watcher *w)
 {
-	pthread_mutex_lock(&w->lock);
-	w->ended = true;
-	pthread_cond_signal(&w->ended_cond);
-	pthread_mutex_unlock(&w->lock);
+	watcher_announce_end(w);
 	pthread_join(w->thread, NULL);
 	tls_question_free(w->tls);
 	copy_sockets_free(&w->sockets);
@@ -784,7 +817,7 @@ const char *migrate_tls_advice(bool tls, const char *error)
 		       "address (clusterd(8), CERTIFICATES): ";
 	if (strstr(error, ":16514") && strstr(error, "Connection refused"))
 		return "libvirtd on the destination is not listening for TLS (clusterd(8), "
-		       "CERTIFICATES): ";
+		       "CERTIFICATES), or a firewall rejects TCP port 16514: ";
 	return "";
 }
 
@@ -850,6 +883,8 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 			    process ? (int)pid : 0);
 	else if (cancelled)
 		outcome_set(ret, OUTCOME_CANCELLED, "libvirt's job was cancelled");
+	else if (unreached_is_error(error))
+		outcome_set(ret, OUTCOME_UNREACHED, "%s", error);
 	else if (w->aborted == ABORT_STALL)
 		outcome_set(ret, OUTCOME_FAILED,
 			    "nothing was transferred for %u ms (%.300s)",

@@ -24,6 +24,7 @@ enum outcome_code {
 	OUTCOME_GOES_ON,   /* all is well, and it takes another request */
 	OUTCOME_OTHER_BACKUP, /* it was not tried, because another tool backs the guest up */
 	OUTCOME_BACKUP_ENDED, /* that backup was ended; all else is as it was before */
+	OUTCOME_UNREACHED,    /* the destination took no connection; it is as it was before */
 };
 
 struct outcome {

@@ -794,6 +794,11 @@ static bool move_fails(const struct host *host, const struct waiting *waiting)
 				      (!is_hopeless(host) || waiting->step == 1));
 }
 
+static bool is_walled(const struct host *host)
+{
+	return host->fails[HOST_ARRIVAL] && strcmp(host->fails[HOST_ARRIVAL], "firewall") == 0;
+}
+
 /* Switch, then complete. The source stays, as if libvirt's confirmation were lost. */
 static void do_postcopy(struct host *host, struct waiting *waiting, struct domain_here *domain,
 			struct host *to)
@@ -838,7 +843,9 @@ static void do_migrate(struct host *host, struct waiting *waiting)
 		if (exists(there) && there->state == STATE(INCOMING))
 			end(to, there, WIRE__VM_REPORT__CAUSE__INCOMING_LOST);
 		answer(host, waiting,
-		       is_hopeless(host) ? CODE(HOPELESS) : failure_code(host->fails[HOST_MOVE]),
+		       to && is_walled(to) ? CODE(UNREACHED)
+		       : is_hopeless(host) ? CODE(HOPELESS)
+					   : failure_code(host->fails[HOST_MOVE]),
 		       host->fails[HOST_MOVE] ? host->fails[HOST_MOVE] : "cannot connect");
 		return;
 	}

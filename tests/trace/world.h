@@ -151,6 +151,8 @@ void world_fail_starts(struct world *world, unsigned node, const char *why);
 void world_fail_moves(struct world *world, const char *why);
 /* No live migration reaches the node. */
 void world_fail_arrivals(struct world *world, unsigned node, bool yes);
+/* A firewall keeps live migrations from connecting to that node. */
+void world_wall_off(struct world *world, unsigned node, bool yes);
 /* Starts and arrivals that are set to fail do so only for this VM. */
 void world_fail_only(struct world *world, const char *vm);
 void world_fail_saves(struct world *world, const char *why);

@@ -317,6 +317,11 @@ void world_fail_arrivals(struct world *world, unsigned node, bool yes)
 	host_fail(world->machines[node].host, HOST_ARRIVAL, yes ? "" : NULL);
 }
 
+void world_wall_off(struct world *world, unsigned node, bool yes)
+{
+	host_fail(world->machines[node].host, HOST_ARRIVAL, yes ? "firewall" : NULL);
+}
+
 void world_fail_only(struct world *world, const char *vm)
 {
 	for (unsigned n = 1; n <= world->nodes; n++)

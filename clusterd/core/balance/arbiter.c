@@ -8,6 +8,7 @@
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/trouble/guest_state.h"
+#include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/arbiter.h"
@@ -210,6 +211,9 @@ uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms, uin
 			failures[op->to] = 0;
 		failures[op->to] += op->outcome == WIRE__OPERATION__OUTCOME__FAILED &&
 				    arbiter_is_optional(op->cause);
+		/* A firewall stops every VM alike, whoever has asked for the migration. */
+		if (network_was_unreached(op))
+			failures[op->to] = FAILURES_MAX;
 	}
 	for (uint32_t id = 1; id <= PLAN_NODES; id++)
 		nodes |= failures[id] >= FAILURES_MAX ? plan_bit(id) : 0;

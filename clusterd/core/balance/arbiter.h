@@ -56,8 +56,8 @@ uint64_t arbiter_busy_nodes(const struct state *state);
 const char *arbiter_gives_way(const struct state *state, uint64_t clock_ms, const Wire__Vm *vm,
 			      bool is_needed, char room[ARBITER_WHY_SIZE]);
 /*
- * The nodes to which the last optional migrations have all failed. ret_flapping: those that VMs
- * have lately left for a lost uplink.
+ * The nodes to which the last optional migrations have all failed, or a migration could not
+ * connect. ret_flapping: those that VMs have lately left for a lost uplink.
  */
 uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms,
 			       uint64_t *ret_flapping);

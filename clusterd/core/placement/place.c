@@ -717,7 +717,7 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
 	uint32_t *leaving = mem_new_array(uint32_t, n);
 	struct placement_place restart = { .vms = leaving, .vms_n = n, .move = true };
-	uint64_t quarantine = in_quarantine(state);
+	uint64_t quarantine = in_quarantine(state), unreached = network_unreached_nodes(state, 0);
 	struct node_usage layout;
 
 	node_usage_make(state, loads, NULL, &layout);
@@ -730,7 +730,9 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 		again[leaving[i]] = best_of(mask, evacuees[i].avoided,
 					    uplink_lost_nodes(state, evacuees[i].vm));
 		layout.vms[leaving[i]].moves =
-			best_of(again[leaving[i]], 0, mtu_small_nodes(state, evacuees[i].vm));
+			best_of(again[leaving[i]],
+				evacuees[i].method == WIRE__VM__DRAIN__LIVE ? unreached : 0,
+				mtu_small_nodes(state, evacuees[i].vm));
 		if (evacuees[i].stay)
 			prefer_node(&layout.vms[leaving[i]], evacuees[i].stay);
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)

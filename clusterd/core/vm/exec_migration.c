@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "clusterd/core/vm/exec_phase.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "wire/limits.h"
@@ -110,6 +111,18 @@ static void report_unfit_move(struct vm_context *context, const struct exec_done
 	exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN), text);
 }
 
+/* By this message drains and the balancer know that another destination is better. */
+static void report_unreached(struct vm_context *context, const struct exec_done *done)
+{
+	const struct state *state = context->core->state;
+	_cleanup_(freep) char *why = message_cut(result_text(context, done), WIRE_TEXT_MAX / 2);
+	_cleanup_(freep) char *text =
+		mem_printf(MSG_STUCK_UNREACHED, node_name(state, context->vm->to),
+			   node_name(state, context->vm->from), why);
+
+	exec_report(context, SAYS(MOVE_FAILED), CAUSE(UNKNOWN), given_up_or(context, text));
+}
+
 /* libvirt gets time to end its job, and the destination to report a complete copy. */
 static bool is_in_grace(struct vm_context *context, uint64_t grace_ms)
 {
@@ -184,6 +197,10 @@ static void copying_source(struct vm_context *context)
 	}
 	if (done && done->code == WIRE__AGENT_REPLY__CODE__UNFIT) {
 		report_unfit_move(context, done);
+		return;
+	}
+	if (done && done->code == WIRE__AGENT_REPLY__CODE__UNREACHED) {
+		report_unreached(context, done);
 		return;
 	}
 	/* libvirt's job outlives the agent's call, and can still succeed. */

@@ -10,8 +10,10 @@
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
+#include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
 #include "clusterd/core/volume/stale_image.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 
 /* A destination whose daemon starts anew is back in a moment. */
@@ -51,6 +53,21 @@ static bool can_begin(struct core *core, const Wire__Vm *vm, struct update *upda
 	snprintf(why, sizeof(why), MSG_VM_NODE_NOT_UP, node_name(core->state, id));
 	leader_propose_turn(core, vm, 0, why, update);
 	return false;
+}
+
+/* A drain chooses all destinations at once, before it learns that one cannot be reached. */
+static bool has_better_destination(const struct core *core, const Wire__Vm *vm)
+{
+	const Wire__Node *from = state_node(core->state, vm->owner);
+	const struct evicted_vm evicted = { vm, WIRE__VM__DRAIN__LIVE };
+	uint64_t unreached;
+
+	if (!vm->queued->drain || vm->queued->how != WIRE__VM_MOVE__HOW__LIVE || !from ||
+	    !from->drain)
+		return false;
+	unreached = network_unreached_nodes(core->state, from->drain->op);
+	return (unreached & vm_phase_bit(vm->queued->to)) &&
+	       (place_open_nodes(core->state, core->standing.ready_nodes, &evicted) & ~unreached);
 }
 
 /* The VMs whose copies are about to end, by the last reports. */
@@ -100,6 +117,9 @@ void leader_moves(struct core *core, struct update *update)
 		place_fits(core->state, &core->loads, core->standing.ready_nodes,
 			   vm->queued->with_disks ? carry_view_make(core->state, vm, &view) : vm,
 			   vm->queued->to, why, sizeof(why));
+		if (!*why && has_better_destination(core, vm))
+			snprintf(why, sizeof(why), MSG_STUCK_AVOIDS_UNREACHED,
+				 node_name(core->state, vm->queued->to));
 		leader_propose_turn(core, vm, turns[i].follows, why, update);
 	}
 	free(turns);

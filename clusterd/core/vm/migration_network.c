@@ -6,7 +6,9 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "clusterd/core/state/record.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
+#include "migrate/phase.h"
 
 enum {
 	SWITCHES = 5,
@@ -166,4 +168,30 @@ const char *network_blocked(const struct state *state, uint32_t from, uint32_t t
 		return room;
 	}
 	return NULL;
+}
+
+bool network_was_unreached(const Wire__Operation *op)
+{
+	return op->kind == WIRE__OPERATION__KIND__LIVE &&
+	       op->outcome == WIRE__OPERATION__OUTCOME__FAILED &&
+	       message_is(op->text, MSG_STUCK_UNREACHED);
+}
+
+uint64_t network_unreached_nodes(const struct state *state, uint64_t after_op)
+{
+	uint64_t unreached = 0, reached = 0;
+
+	for (size_t i = state_count(state, WIRE__TABLE__TABLE_OPERATION); i-- > 0;) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (op->id <= after_op)
+			break;
+		if (op->kind != WIRE__OPERATION__KIND__LIVE || !op->to)
+			continue;
+		if (op->outcome == WIRE__OPERATION__OUTCOME__DONE)
+			reached |= vm_phase_bit(op->to);
+		else if (network_was_unreached(op))
+			unreached |= vm_phase_bit(op->to) & ~reached;
+	}
+	return unreached;
 }

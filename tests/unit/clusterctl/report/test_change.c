@@ -962,7 +962,8 @@ static void test_changes(void)
 		  .exit = 1,
 		  .err = "at 'x:16509'\n"
 			 "web1 stays on n1\n"
-			 "Check that libvirt on n2 is reachable from n1. To use another address: "
+			 "Check that libvirt on n2 is reachable from n1, and that no firewall "
+			 "blocks its ports (clusterctl validate network). To use another address: "
 			 "clusterctl node set n2 address=ADDRESS\n" },
 		{ .line = "vm stop web1",
 		  .script = { { "{\"do\":\"command\"}", { OK("{\"op\":9}") } },

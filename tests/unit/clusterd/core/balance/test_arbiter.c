@@ -421,6 +421,20 @@ static void test_broken_destination(void)
 	world_free(world);
 }
 
+static void test_firewall(void)
+{
+	struct world *world = world_with(9);
+
+	ask_of_node(world, "node_drain", "n3");
+	pass(world, 1);
+	world_wall_off(world, 3, true);
+	ask_of_node(world, "node_resume", "n3");
+	pass(world, 120);
+	CU_ASSERT_EQUAL(world_events(world, 2, MSG_VM_MIGRATES_LIVE, "to=n3"), 1);
+	CU_ASSERT(message_is(decision_of(world)->findings[0].text, MSG_ARBITER_KEEPS_FAILING));
+	world_free(world);
+}
+
 static void test_too_large(void)
 {
 	struct world *world = world_with(1);
@@ -560,5 +574,6 @@ UNIT_MAIN("clusterd/core/balance/arbiter", { "rules", test_rules },
 	  { "budget", test_budget }, { "comeback", test_comeback },
 	  { "a reboot is no crash", test_reboot_is_no_crash }, { "headroom", test_headroom },
 	  { "a broken destination", test_broken_destination }, { "too large", test_too_large },
+	  { "a firewall", test_firewall },
 	  { "quiet after a late restart", test_quiet_after_late_restart },
 	  { "a forced cluster", test_forced_cluster }, { "older level", test_older_level })

@@ -5,7 +5,9 @@
 
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/migration_network.h"
 #include "messages/judge.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "tests/trace/world.h"
@@ -113,6 +115,60 @@ static void test_empty(void)
 	world_settle(world, 30000);
 	CU_ASSERT(world_has(world, "a", 1) && world_has(world, "d", 1));
 	CU_ASSERT_FALSE(node(world, 1)->drained);
+	world_free(world);
+}
+
+/* Six VMs run on n1, and a firewall keeps migrations from n2. */
+static struct world *world_with_firewall(uint32_t level)
+{
+	struct world *world = world_new(3);
+
+	if (level > FEATURE_FIRST)
+		world_raise_level(world, level);
+	world_set_cluster(world, "migration.parallel", "1");
+	for (char name[] = "a"; *name <= 'f'; ++*name) {
+		world_add_vm(world, name, 512);
+		world_settle(world, 3000);
+		if (!world_has(world, name, 1))
+			world_move(world, name, 1, WIRE__VM_MOVE__HOW__LIVE);
+		world_settle(world, 3000);
+	}
+	world_wall_off(world, 2, true);
+	return world;
+}
+
+static void test_firewall(void)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		struct world *world = world_with_firewall(i % 2 ? FEATURE_FOURTH : FEATURE_FIRST);
+
+		/* The drain learns of the firewall by itself, or from an earlier failure. */
+		if (i / 2)
+			world_move(world, "a", 2, WIRE__VM_MOVE__HOW__LIVE);
+		world_settle(world, 10000);
+		drain(world, 1, 0);
+		world_settle(world, 120000);
+		CU_ASSERT_EQUAL(drain_op(world)->outcome, WIRE__OPERATION__OUTCOME__DONE);
+		CU_ASSERT_EQUAL(
+			world_events(world, 1, MSG_VM_MIGRATION_FAILED, MSG_STUCK_UNREACHED), 1);
+		world_free(world);
+	}
+}
+
+/* An earlier failure bars no node. */
+static void test_firewall_opened(void)
+{
+	struct world *world = world_with_firewall(FEATURE_FOURTH);
+
+	world_move(world, "a", 2, WIRE__VM_MOVE__HOW__LIVE);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(network_unreached_nodes(state_of(world), 0), 1 << 1);
+	world_wall_off(world, 2, false);
+	world_set(world, "a", "owners", "n1,n2");
+	drain(world, 1, 0);
+	world_settle(world, 120000);
+	CU_ASSERT(world_has(world, "a", 2));
+	CU_ASSERT_EQUAL(network_unreached_nodes(state_of(world), 0), 0);
 	world_free(world);
 }
 
@@ -1182,5 +1238,6 @@ UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_sta
 	  { "group_waits_until_deadline", test_group_waits_until_deadline },
 	  { "group_second_fails", test_group_second_fails },
 	  { "group_in_vain", test_group_in_vain }, { "group_resumed", test_group_resumed },
+	  { "firewall", test_firewall }, { "firewall_opened", test_firewall_opened },
 	  { "group_cancelled", test_group_cancelled },
 	  { "group_is_one_turn", test_group_is_one_turn })
