@@ -31,6 +31,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/history.h \
 	%D%/control/history_private.h \
 	%D%/control/history_query.c \
+	%D%/control/node_clocks.c \
+	%D%/control/node_clocks.h \
 	%D%/control/node_faults.c \
 	%D%/control/node_faults.h \
 	%D%/control/overview.c \
@@ -278,6 +280,7 @@ unit_tests += \
 	tests/unit/clusterd/control/test_stuck \
 	tests/unit/clusterd/control/test_derived_state \
 	tests/unit/clusterd/control/test_live_migration \
+	tests/unit/clusterd/control/test_node_clocks \
 	tests/unit/clusterd/control/test_node_faults \
 	tests/unit/clusterd/control/test_power_loss \
 	tests/unit/clusterd/control/test_protection \

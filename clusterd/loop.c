@@ -307,6 +307,7 @@ static bool is_of_survey(struct loop *loop, const struct event *event)
 	       (event->frame.header->type == FRAME_SURVEY ||
 		event->frame.header->type == FRAME_SEEN) &&
 	       (!core_is_from_member(loop->core, &event->frame) ||
+		control_hear_clock(loop->operator, &event->frame) ||
 		history_hear(loop->history, &event->frame, loop->node, clock_wall_ms()) ||
 		cluster_query_hear(loop->survey, &event->frame));
 }
@@ -512,6 +513,7 @@ static int loop_set_up(struct loop *loop, char *why, size_t size)
 		.read_all = loop->conf->read_all,
 		.boot_id = loop->boot_id,
 		.is_behind = is_behind,
+		.send = send_survey,
 		.context = loop,
 	};
 	uint32_t node = store_node(loop->store);

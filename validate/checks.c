@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "validate/clocks.h"
 #include "validate/rules.h"
 
 /* In the order in which they are shown; those of one kind stand together. */
@@ -22,7 +23,8 @@ const struct check checks[] = {
 		.why = "Comparing logs across nodes and verifying certificates both need "
 		       "synchronised clocks.",
 		.remedy = "Configure chrony with the same time servers on all nodes.",
-		.judge = judge_clock, .finding = "clock", .warn = 2000, .fail = 60000,
+		.judge = judge_clock, .finding = "clock",
+		.warn = CLOCKS_WARN_MS, .fail = CLOCKS_FAIL_MS,
 	},
 	{
 		.id = "system.time-service",

@@ -9,6 +9,8 @@ noinst_LIBRARIES += %D%/libvalidate.a
 %C%_libvalidate_a_SOURCES = \
 	%D%/check.h \
 	%D%/checks.c \
+	%D%/clocks.c \
+	%D%/clocks.h \
 	%D%/drift.c \
 	%D%/drift.h \
 	%D%/finding.c \

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "validate/clocks.h"
 
 enum { WORDS_SHOWN = 8, LINKS = 8 };
 
@@ -364,18 +365,11 @@ void judge_set(const struct check *check, const struct cluster_facts *site,
 
 /* ---------------------------------------------------------------- clocks */
 
-static int numbers_compare(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 /* With two nodes it is unknown which one is right, so both are named. */
 void judge_clock(const struct check *check, const struct cluster_facts *site,
 		 struct check_verdict *verdict)
 {
-	uint64_t clocks[SITE_NODES_MAX], low, high;
+	uint64_t clocks[SITE_NODES_MAX];
 	struct walk at = { 0 };
 	size_t n = 0;
 
@@ -383,21 +377,17 @@ void judge_clock(const struct check *check, const struct cluster_facts *site,
 		clocks[n++] = strtoull(at.finding->value, NULL, 10);
 	if (n < 2)
 		return;
-	qsort(clocks, n, sizeof(*clocks), numbers_compare);
 	verdict_note(verdict, CHECK_PASS);
-	low = clocks[(n - 1) / 2];
-	high = clocks[n / 2];
 	for (at = (struct walk){ 0 }; check_next_finding(check, site, &at);) {
-		uint64_t clock = strtoull(at.finding->value, NULL, 10);
-		uint64_t from = clock > low ? low : high;
-		uint64_t off = clock > from ? clock - from : from - clock;
+		int64_t ahead = clocks_ahead_ms(clocks, n, strtoull(at.finding->value, NULL, 10));
+		uint64_t off = ahead > 0 ? (uint64_t)ahead : -(uint64_t)ahead;
 
 		if (off < check->warn)
 			continue;
 		verdict_blame(verdict, off >= check->fail ? CHECK_FAIL : CHECK_WARN, at.node);
 		verdict_append(verdict, "%s is %" PRIu64 ".%" PRIu64 " s %s",
 			       site->nodes[at.node].name, off / 1000, off / 100 % 10,
-			       clock > from ? "ahead" : "behind");
+			       ahead > 0 ? "ahead" : "behind");
 	}
 }
 

@@ -18,6 +18,8 @@
 
 struct outlook;
 
+struct node_clocks;
+
 /* The state that is shown, the node that shows it, and the time. */
 struct view_source {
 	const struct state *state;
@@ -37,6 +39,7 @@ struct view_source {
 	struct outlook *outlook; /* shared by all readers; NULL: protection ignores other VMs */
 	const struct idmap *job_reports;	/* NULL: nothing is known */
 	uint64_t assumed_voters;	/* after a drain that is only assumed; 0: those on record */
+	const struct node_clocks *clocks;	/* NULL: nothing is known */
 };
 
 enum { JUDGE_NODES = 64 };

@@ -19,6 +19,7 @@
 #include "clusterd/control/disk_users.h"
 #include "clusterd/control/helpers.h"
 #include "clusterd/control/history.h"
+#include "clusterd/control/node_clocks.h"
 #include "clusterd/control/overview.h"
 #include "clusterd/control/rate_limit.h"
 #include "clusterd/control/read.h"
@@ -98,6 +99,7 @@ struct control {
 	struct runtime_timer overview_timer, sample_timer;
 	struct tally tally;
 	struct usage_counters usage;
+	struct node_clocks clocks;
 };
 
 struct read_source control_read_source(struct control *operator);

@@ -882,7 +882,7 @@ struct view_source read_view_source(const struct read_source *source, struct sta
 		.membership = core_membership(source->core), .unseen_ms = source->unseen_ms,
 		.busy = core_balance(source->core),
 		.turns = turns, .usage = source->usage, .outlook = source->outlook,
-		.job_reports = core_job_reports(source->core),
+		.job_reports = core_job_reports(source->core), .clocks = source->clocks,
 	};
 
 	core_standing(source->core, &view.standing);

@@ -49,6 +49,7 @@ struct read_source {
 	const struct usage_counters *usage;
 	size_t clients_n;
 	struct outlook *outlook;	/* as in derived_state.h */
+	const struct node_clocks *clocks;
 };
 
 /* turns: an empty one, for start_queue_forget() afterwards. */

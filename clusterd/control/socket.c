@@ -43,6 +43,7 @@ struct read_source control_read_source(struct control *operator)
 		.usage = &operator->usage,
 		.clients_n = operator->clients_n,
 		.outlook = &operator->outlook,
+		.clocks = &operator->clocks,
 	};
 }
 
@@ -66,6 +67,26 @@ void control_wake_overview(struct control *operator)
 				  operator);
 }
 
+static void tell_clock(const struct control_config *config)
+{
+	Wire__Survey survey = WIRE__SURVEY__INIT;
+
+	survey.subject = WIRE__SURVEY__SUBJECT__DRILL;
+	survey.clock_ms = clock_wall_ms();
+	if (config->send)
+		config->send(config->context, FRAME_SURVEY, &survey.base);
+}
+
+bool control_hear_clock(struct control *operator, const struct event_frame *frame)
+{
+	const Wire__Survey *survey = (const void *)frame->body;
+
+	if (frame->header->type != FRAME_SURVEY || !survey->clock_ms)
+		return false;
+	node_clocks_hear(&operator->clocks, frame->sender, survey->clock_ms, clock_ms());
+	return true;
+}
+
 static void on_sample(void *context)
 {
 	struct control *operator= context;
@@ -75,6 +96,7 @@ static void on_sample(void *context)
 	runtime_timer_fired(&operator->sample_timer);
 	if (source.history)
 		history_sample(source.history, &view);
+	tell_clock(&operator->config);
 	tally_count(&operator->tally, &view);
 	usage_counters_expire(&operator->usage, clock_ms());
 	runtime_timer_arm(operator->runtime, &operator->sample_timer, SAMPLE_MS, on_sample,

@@ -44,6 +44,8 @@ struct control_config {
 	uint64_t boot_id;
 	/* Has Corosync delivered more than the core has read? NULL: never. */
 	bool (*is_behind)(void *context);
+	/* Sends a frame to all members. NULL: this node tells nobody its time. */
+	bool (*send)(void *context, uint16_t type, const ProtobufCMessage *body);
 	void *context;
 };
 
@@ -74,6 +76,8 @@ void control_stepped(struct control *operator);
 
 /* The vm agent tells what this node and its guests have used. */
 void control_hear_usage(struct control *operator, const Wire__Usage *usage);
+/* Takes a member's FRAME_SURVEY or FRAME_SEEN. False: it does not tell that member's time. */
+bool control_hear_clock(struct control *operator, const struct event_frame *frame);
 
 /* Sends new events to the clients that follow them. */
 void control_news(struct control *operator);

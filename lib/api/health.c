@@ -802,6 +802,7 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 	judge_list(health_check, "channel_problems", "channel");
 	judge_list(health_check, "uplink_problems", "uplink");
 	judge_list(health_check, "hardware_problems", "hardware");
+	judge_list(health_check, "clock_problems", "clock");
 	judge_list_as(health_check, STATUS_CRITICAL, "lost_volumes", "volume-lost");
 	judge_list(health_check, "file_problems", "file");
 	judge_list(health_check, "rule_problems", "rule");

@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include "clusterd/control/key_faults.h"
+#include "clusterd/control/node_clocks.h"
 #include "clusterd/control/node_faults.h"
 #include "clusterd/control/survives/outage_view.h"
 #include "clusterd/control/view/view.h"
@@ -558,6 +559,8 @@ static const struct view_field status_fields[] = {
 	{ "tuning_problems", OBJECTS,
 	  "VMs that share pinned CPUs, or whose MTU is too large for their bridge, at most 20",
 	  vm_faults_of_tuning, &unprotected_table },
+	{ "clock_problems", OBJECTS, "nodes whose clocks differ from those of other nodes",
+	  node_clocks_problems, &unprotected_table },
 	{ "key_problems", OBJECTS, "certificates and keys that expire, and a rekey that is stuck",
 	  key_faults_list, &unprotected_table },
 	{ "expiries", OBJECTS, "the earliest expiry of each kind of certificate or key",
@@ -607,6 +610,7 @@ static const struct view_field watched_fields[] = {
 	{ "stalled_disks" },
 	{ "channel_problems" }, { "uplink_problems" }, { "maintenance" }, { "soak" },
 	{ "file_problems" }, { "rule_problems" }, { "tuning_problems" }, { "stuck" },
+	{ "clock_problems" },
 	{ "hardware_problems" }, { "lost_volumes" }, { "late_vms" },
 	{ "key_problems" }, { "expiries" },
 	{ 0 },
