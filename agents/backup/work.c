@@ -43,10 +43,20 @@ int backup_work_lock(struct backup_work *work, const char *vm_path, int *ret_fd,
 	return r;
 }
 
+/* A store that was unmounted meanwhile makes any call fail, with words that do not say so. */
+static bool store_has_gone(const struct backup_work *work, struct buf *why)
+{
+	return !work->board->succeeded && work->order->step != WIRE__BACKUP_ORDER__STEP__AFTER &&
+	       backup_store_check_mounted(work->order->path, why) < 0;
+}
+
 void backup_work_end(const struct backup_work *work)
 {
-	if (work->text.len)
-		snprintf(work->board->text, sizeof(work->board->text), "%s", buf_str(&work->text));
+	_cleanup_(buf_free) struct buf gone = { 0 };
+	const struct buf *text = store_has_gone(work, &gone) ? &gone : &work->text;
+
+	if (text->len)
+		snprintf(work->board->text, sizeof(work->board->text), "%s", buf_str(text));
 	work->board->ended = true;
 }
 

@@ -4,6 +4,7 @@
 #include "api/json_field.h"
 #include "api/json_message.h"
 #include "base/buf.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/job.h"
@@ -294,10 +295,26 @@ static bool shutdown_lacks_quorum(struct ctl *ctl, json_int_t id, uint64_t *sinc
 	return true;
 }
 
+/* Each obstacle is said once, also without a terminal, where no line shows the progress. */
+static void say_obstacle(struct ctl *ctl, const json_t *operation, char **said)
+{
+	const char *text = field_text(operation, "text");
+
+	if (strcmp(field_message(operation, "text"), "stuck.waits") != 0 ||
+	    (*said && strcmp(*said, text) == 0))
+		return;
+	if (ctl->live)
+		fprintf(stderr, "\r\033[K");
+	ctl_say("operation %" JSON_INTEGER_FORMAT ": %s", field_number(operation, "id"), text);
+	free(*said);
+	*said = mem_strdup(text);
+}
+
 static bool wait_for_end(struct ctl *ctl, json_int_t id, json_t **operation,
 			 struct ctl_error *ret_error)
 {
 	uint64_t begun_ms = clock_ms(), shown_ms = begun_ms, quorum_ms = 0;
+	_cleanup_(freep) char *said = NULL;
 
 	for (;;) {
 		struct ctl_error late = { 0 };
@@ -312,6 +329,7 @@ static bool wait_for_end(struct ctl *ctl, json_int_t id, json_t **operation,
 		}
 		if (*operation && !field_is(*operation, "outcome", "running"))
 			return true;
+		say_obstacle(ctl, *operation, &said);
 		if (wait_give_up(ctl, id, ret_error) ||
 		    shutdown_lacks_quorum(ctl, id, &quorum_ms, ret_error))
 			return false;

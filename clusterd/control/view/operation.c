@@ -2,11 +2,16 @@
 /* The operator's view of an operation, and of a migration's progress. */
 #include "clusterd/control/view/view.h"
 
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterd/core/backup/backup.h"
 #include "clusterd/core/balance/relief.h"
 #include "clusterd/core/job/job.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/message.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 
 static bool view_operation_fences(const Wire__Operation *operation)
@@ -77,12 +82,33 @@ static json_t *view_operation_on(const struct view *view)
 	return view_text(derived_name(view->source->state, node));
 }
 
+/* Returns NULL, or what a backup or the work on a VM's disks lacks. */
+static const char *view_operation_obstacle(const struct view *view, char *room, size_t size)
+{
+	const Wire__Operation *operation = view->record;
+	const Wire__Vm *vm = view_operation_vm(view);
+
+	if (!vm || !view->source->standing.open ||
+	    operation->outcome != WIRE__OPERATION__OUTCOME__RUNNING)
+		return NULL;
+	if (backup_job(vm) && backup_job(vm)->op == operation->id)
+		return backup_obstacle(view->source->state, vm, room, size);
+	if (vm->op == operation->id && vm->action == WIRE__VM__ACTION__SNAPSHOT)
+		return snapshots_obstacle(view->source->state, vm, room, size);
+	return NULL;
+}
+
 static json_t *view_operation_text(const struct view *view)
 {
 	const Wire__Operation *operation = view->record;
 	const Wire__Vm *vm = view_operation_vm(view);
 	char why[JUDGE_WHY_SIZE];
 
+	if (view_operation_obstacle(view, why, sizeof(why))) {
+		_cleanup_(freep) char *text = mem_printf(MSG_STUCK_WAITS, why);
+
+		return view_text(text);
+	}
 	if (vm && vm->op == operation->id) {
 		if (vm->queued)
 			queue_say(view->source->state, vm, why, sizeof(why));

@@ -111,10 +111,8 @@ void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why)
 
 static bool some_node_fits(struct apply *apply, const Wire__Vm *vm, const Wire__Volume *store)
 {
-	for (uint32_t node = 1; node <= 64; node++)
-		if (backup_node_fits(apply->state, vm, store, node))
-			return true;
-	return REFUSED(NOT_READY, MSG_BACKUP_NO_NODE, store->name, store->name);
+	return backup_some_node_fits(apply->state, vm, store) ||
+	       REFUSED(NOT_READY, MSG_BACKUP_NO_NODE, store->name, store->name);
 }
 
 static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *ask)

@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/backup/backup.h"
 
+#include <stdio.h>
+
 #include "base/retention.h"
 #include "base/text.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/snapshot/new_files.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
 #include "domain/hardware.h"
+#include "messages/backup.h"
+#include "messages/surroundings.h"
 #include "wire/message.h"
 
 #define PHASE(x) WIRE__VM__PHASE__##x
@@ -240,6 +245,65 @@ bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire_
 		if (!node_reaches_image(state, vm->essence->state[i], node))
 			return false;
 	return true;
+}
+
+/* ------------------------------------------------------------------ what a job lacks */
+
+/* The snapshot's files lie beside the images, and a node writes none where it lacks the volume. */
+static const Wire__Volume *volume_lacked_by_owner(const struct state *state, const Wire__Vm *vm)
+{
+	for (size_t i = 0; vm->owner && vm->n_maybe && i < vm->essence->n_disks; i++) {
+		const Wire__Disk *disk = vm->essence->disks[i];
+
+		if (domain_disk_is_written(disk) && !backup_skips(vm, disk) &&
+		    !node_reaches_image(state, disk->source, vm->owner))
+			return volume_of_path(state, disk->source);
+	}
+	return NULL;
+}
+
+const char *backup_owner_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
+				  size_t size)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+	const Wire__Volume *volume;
+
+	if (!job || (backup_is_at_work(job) && job->state != BACKUP_STATE(SNAPSHOT)))
+		return NULL;
+	if (snapshots_obstacle(state, vm, room, size))
+		return room;
+	volume = volume_lacked_by_owner(state, vm);
+	if (!volume)
+		return NULL;
+	snprintf(room, size, MSG_STUCK_OWNER_NO_VOLUME, volume->name, node_name(state, vm->owner),
+		 volume->name);
+	return room;
+}
+
+bool backup_some_node_fits(const struct state *state, const Wire__Vm *vm, const Wire__Volume *store)
+{
+	for (uint32_t node = 1; node <= 64; node++)
+		if (backup_node_fits(state, vm, store, node))
+			return true;
+	return false;
+}
+
+const char *backup_obstacle(const struct state *state, const Wire__Vm *vm, char *room, size_t size)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+	const Wire__Volume *store = job ? backup_job_store(state, job) : NULL;
+
+	if (backup_owner_obstacle(state, vm, room, size))
+		return room;
+	if (!store || job->state == BACKUP_STATE(MERGING))
+		return NULL;
+	if (!backup_some_node_fits(state, vm, store))
+		snprintf(room, size, MSG_BACKUP_NO_NODE, store->name, store->name);
+	else if (backup_is_at_work(job) && !backup_node_fits(state, vm, store, job->node))
+		snprintf(room, size, MSG_STUCK_BACKUP_NODE, node_name(state, job->node));
+	else
+		return NULL;
+	return room;
 }
 
 /* ------------------------------------------------------------------ the schedule */

@@ -24,6 +24,8 @@
  * - A point is true. Only a committed report makes a draft a point, and it is refused unless the
  *   snapshot has stood untouched since it was taken. So a node that was cut off, and reads on while
  *   the images are merged, leaves only a draft.
+ * - No job outlives its conditions. The leader gives the work of a node that fails to another one,
+ *   and ends a job that the VM's own node holds up (backup_obstacle()).
  * - No snapshot stays behind: the leader has each merged that no job needs.
  */
 
@@ -100,6 +102,16 @@ bool backup_vm_is_busy(const struct state *state, const Wire__Vm *vm);
 /* The node is up, and reaches the store and, until they are copied, the VM's disks. */
 bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire__Volume *store,
 		      uint32_t node);
+bool backup_some_node_fits(const struct state *state, const Wire__Vm *vm,
+			   const Wire__Volume *store);
+
+/*
+ * These return NULL, or a clause in room that says what the present step of the VM's job lacks, and
+ * what helps. The first asks only about the VM's own node, which no other node can stand in for.
+ */
+const char *backup_owner_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
+				  size_t size);
+const char *backup_obstacle(const struct state *state, const Wire__Vm *vm, char *room, size_t size);
 
 /* The moment of its schedule for which the VM needs a job; 0: none. It changes only by minutes. */
 uint64_t backup_due_ms(const Wire__Vm *vm, uint64_t wall_ms, int32_t utc_offset_s);

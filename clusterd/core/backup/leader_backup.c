@@ -37,6 +37,7 @@ struct watched_backup {
 	struct backup_proposal job, merge;	/* the last ones; both may be on their way */
 	uint64_t held_job, held_ms;		/* the VM has held this job up since then */
 	uint64_t unreached_ms;			/* since when no node fits its job; 0: one does */
+	uint64_t blocked_job, blocked_ms;	/* the VM's node has held it up since then */
 	uint64_t slow_ms;			/* since when its node lacks a volume; or 0 */
 };
 
@@ -307,6 +308,39 @@ static bool give_up_on_vm(const struct backup_places *places, const Wire__Vm *vm
 	return true;
 }
 
+/* A job that has its outcome ends with that by a cancel. Its snapshot is merged later. */
+static void propose_end(const struct backup_places *places, const Wire__Vm *vm)
+{
+	Wire__BackupAsk ask = WIRE__BACKUP_ASK__INIT;
+
+	ask.name = vm->name;
+	ask.cancel = true;
+	core_propose_body(places->core, &ask.base, places->update);
+}
+
+/* True: the job is ended, because the VM's own node has long been unable to do its part. */
+static bool give_up_on_owner(const struct backup_places *places, const Wire__Vm *vm)
+{
+	struct core *core = places->core;
+	struct watched_backup *watched = idmap_get(&core->leader->backups, vm->id);
+	const Wire__BackupJob *job = backup_job(vm);
+	char room[WIRE_TEXT_MAX / 2];
+	const char *why = backup_owner_obstacle(core->state, vm, room, sizeof(room));
+
+	if (!why || watched->blocked_job != job->id)
+		watched->blocked_ms = core->now_ms;
+	watched->blocked_job = why ? job->id : 0;
+	if (!why || !leader_lasted(core, watched->blocked_ms, NODE_PATIENCE_MS, places->update))
+		return false;
+	if (!may_propose(places, vm, STEP(FAILED), REPEAT_MS))
+		return true;
+	if (job->state == BACKUP_STATE(MERGING))
+		propose_end(places, vm);
+	else
+		propose_step(places, vm, STEP(FAILED), job->node, why);
+	return true;
+}
+
 /* Busy storage counts as gone for some seconds, and another node would copy from the beginning. */
 static bool node_may_be_slow(const struct backup_places *places, struct watched_backup *watched,
 			     uint32_t node)
@@ -359,10 +393,11 @@ static void tend_waiting_job(struct backup_places *places, const Wire__Vm *vm)
 {
 	const struct state *state = places->core->state;
 	const Wire__BackupJob *job = backup_job(vm);
+	char room[WIRE_TEXT_MAX / 2];
 	uint32_t node;
 
 	if (backup_vm_is_busy(state, vm) || store_is_full(places, backup_job_store(state, job)) ||
-	    job_is_held(places, job))
+	    job_is_held(places, job) || backup_owner_obstacle(state, vm, room, sizeof(room)))
 		return;
 	node = find_node(places, vm);
 	if (!node)
@@ -425,7 +460,8 @@ static void tend_jobs(struct backup_places *lanes, size_t n)
 		const Wire__Vm *vm = watched_backup_at(lanes->core, i);
 		const Wire__BackupJob *job = backup_job(vm);
 
-		if (job && !give_up_on_vm(lanes, vm) && backup_is_at_work(job))
+		if (job && !give_up_on_owner(lanes, vm) && !give_up_on_vm(lanes, vm) &&
+		    backup_is_at_work(job))
 			tend_working_job(&lanes[backup_lane(job)], vm);
 	}
 	for (size_t i = 0; i < n; i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/vm/snapshot/snapshots.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/digest.h"
@@ -9,6 +10,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "domain/device/disk_image.h"
 #include "domain/hardware.h"
+#include "messages/surroundings.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -104,6 +106,25 @@ bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm)
 	return state_cluster(state)->halt ||
 	       (owner && owner->drain &&
 		(vm->drain != WIRE__VM__DRAIN__LEAVE || owner->drain->shutdown));
+}
+
+const char *snapshots_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
+			       size_t size)
+{
+	const Wire__Node *owner = vm->n_maybe ? state_node(state, vm->owner) : NULL;
+
+	if (!owner)
+		return NULL;
+	if (owner->state == WIRE__NODE__STATE__DAEMON_DOWN ||
+	    owner->state == WIRE__NODE__STATE__LEFT)
+		snprintf(room, size, MSG_STUCK_OWNER_NO_DAEMON, owner->name);
+	else if (owner->state != WIRE__NODE__STATE__UP)
+		snprintf(room, size, MSG_STUCK_OWNER_AWAY, owner->name, owner->name);
+	else if (owner->facts && !owner->facts->agent_ok)
+		snprintf(room, size, MSG_STUCK_OWNER_NO_LIBVIRT, owner->name, owner->name);
+	else
+		return NULL;
+	return room;
 }
 
 bool snapshots_may_delete(const struct state *state, const Wire__Vm *vm, const char *path)

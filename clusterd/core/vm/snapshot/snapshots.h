@@ -59,6 +59,12 @@ bool snapshots_are_busy(const Wire__Vm *vm);
 bool snapshots_are_switching(const Wire__Vm *vm);
 /* The VM is to leave its node, or to stop with the cluster: a merge must not hold that up. */
 bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm);
+/*
+ * Returns NULL, or a clause in room that says why the VM's node can take no step of a snapshot, a
+ * merge or a disk move now, and what helps.
+ */
+const char *snapshots_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
+			       size_t size);
 
 /*
  * Whether the owner is to delete that unused file now. One on a volume that it lacks stays on

@@ -19,6 +19,7 @@
 #include "messages/retention.h"
 #include "messages/snapshot.h"
 #include "messages/soak.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "tests/trace/backups.h"
@@ -295,6 +296,59 @@ static void test_no_snapshot(void)
 	images_answer(STEP(MAKE), CODE(OK));
 	pass_minutes(world, 1);
 	CU_ASSERT(!backups_points() && is_tidy(world));
+	world_free(world);
+}
+
+static bool job_lacks(struct world *world, const char *message)
+{
+	char room[512];
+	const char *why = backup_obstacle(core_state(world_core(world, 1)), world_vm(world, VM),
+					  room, sizeof(room));
+
+	return why && message_is(why, message);
+}
+
+/* The VM's node fails before the request, or while the snapshot is taken. */
+static void test_owner_holds_up(void)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		struct world *world = world_with_store();
+		const char *why = i % 2 ? MSG_STUCK_OWNER_NO_LIBVIRT : MSG_STUCK_OWNER_NO_DAEMON;
+
+		images_answer(STEP(MAKE), CODE(TIMEOUT));
+		if (i / 2)
+			CU_ASSERT_STRING_EQUAL(back_up(world), "");
+		world_settle(world, 1000);
+		if (i % 2)
+			world_hang_libvirt(world, 2, true);
+		else
+			world_stop_daemon(world, 2);
+		world_settle(world, 5000);
+		if (!(i / 2))
+			CU_ASSERT_STRING_EQUAL(back_up(world), "");
+		pass_minutes(world, 1);
+		CU_ASSERT_EQUAL(job_of(world)->state,
+				i / 2 ? BACKUP_STATE(SNAPSHOT) : BACKUP_STATE(WAITING));
+		CU_ASSERT(job_lacks(world, why));
+		pass_minutes(world, 2);
+		CU_ASSERT(!job_of(world) && said_has(backup_operation(world)->text, SAID(why)));
+		world_free(world);
+	}
+}
+
+static void test_owner_cannot_merge(void)
+{
+	struct world *world = world_with_long_copy();
+
+	world_stop_daemon(world, 2);
+	backups_answer(ORDER(COPY), CODE(OK));
+	pass_minutes(world, 1);
+	CU_ASSERT(backups_points() == 1 && job_lacks(world, MSG_STUCK_OWNER_NO_DAEMON));
+	pass_minutes(world, 2);
+	CU_ASSERT(!job_of(world) && backup_operation(world)->outcome == OUTCOME(DONE));
+	world_start_daemon(world, 2);
+	pass_minutes(world, 1);
+	CU_ASSERT_PTR_NULL(backup_spent_snapshot(world_vm(world, VM)));
 	world_free(world);
 }
 
@@ -731,6 +785,7 @@ static void test_slow_volume(void)
 	for (uint64_t end_ms = world_now(world) + 20000; world_now(world) < end_ms;)
 		world_tick(world);
 	CU_ASSERT(job_of(world)->node == node && backups_order(node));
+	CU_ASSERT(job_lacks(world, MSG_STUCK_BACKUP_NODE));
 	pass_minutes(world, 1);
 	CU_ASSERT(job_of(world)->node != node && !backups_order(node));
 	world_free(world);
@@ -1011,7 +1066,8 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "no snapshot", test_no_snapshot }, { "edit waits", test_edit_waits },
 	  { "at rest", test_at_rest }, { "saved", test_saved },
 	  { "other backup", test_other_backup }, { "device", test_device },
-	  { "all skipped", test_all_skipped },
+	  { "all skipped", test_all_skipped }, { "owner holds up", test_owner_holds_up },
+	  { "owner cannot merge", test_owner_cannot_merge },
 	  { "device and fencing", test_device_fencing },
 	  { "device and a lone volume", test_device_lone_volume },
 	  { "device and a full volume", test_device_full_volume },
