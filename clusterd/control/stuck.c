@@ -9,9 +9,12 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/carry/carry.h"
+#include "clusterd/core/vm/disk_move/disk_move.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/stuck_move.h"
 #include "clusterd/core/volume/resize.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 
 #define PHASE_IS(vm, name) ((vm)->phase == WIRE__VM__PHASE__##name)
 
@@ -19,6 +22,7 @@ enum {
 	STUCK_MAX = 20,
 	KILL_MS = 120000,
 	FREED_MIB_S = 2048,	/* of a QEMU that has ended, in pages of 4 KiB */
+	FROZEN_MINUTES = 5,	/* a Windows may take three of them to freeze */
 };
 
 /* Takes the reason over; NULL: there is none. */
@@ -118,6 +122,34 @@ static char *why_faulty(const Wire__Vm *vm, const Wire__Node *node)
 	return NULL;
 }
 
+/*
+ * Only the VM's agent ends the freeze for a snapshot, and the pause in which a disk move or a merge
+ * changes images. The record does not tell when that pause has begun. A lost node's VMs are
+ * critical anyway.
+ */
+static char *why_may_stand_still(const struct view_source *source, const Wire__Vm *vm)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
+	const Wire__Node *owner = state_node(source->state, vm->owner);
+	bool is_frozen = snapshot && snapshot->state == SNAPSHOT_STATE(SWITCHING) &&
+			 !snapshot->stalled && (snapshot->frozen || *snapshot->image);
+	bool may_switch = disk_move_is_due(vm) ||
+			  (snapshot && snapshot->state == SNAPSHOT_STATE(MERGING));
+	char why[JUDGE_WHY_SIZE / 2];
+
+	if (!PHASE_IS(vm, RUN) || vm->wanted != WIRE__VM__WANTED__RUNNING || vm->parked ||
+	    vm->action != WIRE__VM__ACTION__SNAPSHOT || !owner ||
+	    owner->state == WIRE__NODE__STATE__LOST || (!is_frozen && !may_switch))
+		return NULL;
+	if (snapshots_obstacle(source->state, vm, why, sizeof(why)))
+		return mem_printf(is_frozen ? MSG_STUCK_FROZEN : MSG_STUCK_DISK_SWITCH, why);
+	/* The saving of memory takes as long as it takes. */
+	if (is_frozen && !*snapshot->image &&
+	    source->wall_ms >= snapshot->at_ms + FROZEN_MINUTES * UINT64_C(60000))
+		return mem_printf(MSG_STUCK_FROZEN_LONG, FROZEN_MINUTES, owner->name);
+	return NULL;
+}
+
 /* A node that is away is the problem itself, unless its problem would not name the VM. */
 static char *why_vm_is_stuck(const struct view_source *source, const Wire__Vm *vm)
 {
@@ -138,9 +170,11 @@ static void add_vms(const struct view_source *source, bool are_critical, json_t 
 {
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(source->state, WIRE__TABLE__TABLE_VM, i);
+		_cleanup_(freep) char *still = about_vm(vm, why_may_stand_still(source, vm));
 
-		if (derived_vm_is_held_up(source, vm) == are_critical)
-			add_stuck(list, vm->name, are_critical, why_vm_is_stuck(source, vm));
+		if ((still || derived_vm_is_held_up(source, vm)) == are_critical)
+			add_stuck(list, vm->name, are_critical,
+				  still ? steal_ptr(still) : why_vm_is_stuck(source, vm));
 	}
 }
 

@@ -513,8 +513,9 @@ static void judge_freeze(struct health_check *health_check, const json_t *vm)
 	if (!is_owed && !field_is(vm, "freeze", "frozen"))
 		return;
 	about(health_check, "vms-frozen", "");
-	found_vm_alone(health_check, STATUS_WARNING, vm, is_owed ? "is waiting to be thawed"
-	      : "is frozen",
+	/* The cluster's own freeze has outlasted its moment, and the guest cannot write. */
+	found_vm_alone(health_check, is_owed ? STATUS_CRITICAL : STATUS_WARNING, vm,
+		       is_owed ? "is waiting to be thawed" : "is frozen",
 		       is_owed ? "are waiting for their file systems to be thawed" : "are frozen",
 		       "see clusterctl vm list for details",
 		       strcmp(message, is_owed ? "vm.thaw-owed" : "vm.frozen") == 0

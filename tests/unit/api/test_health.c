@@ -59,6 +59,7 @@ enum row {
 	RETRIED,
 	UNKNOWN,
 	HELD_UP,
+	FROZEN,
 	NO_VOLUME,
 	ROWS
 };
@@ -139,6 +140,8 @@ static const struct {
 	[HELD_UP] = { STATUS_CRITICAL,
 	  "A VM should be running, but may be paused because its migration is stuck or waits for "
 	  "a node without clusterd." },
+	[FROZEN] = { STATUS_CRITICAL,
+	  "A guest may still be frozen or paused for a snapshot, a backup or a disk move." },
 	[NO_VOLUME] = { STATUS_CRITICAL,
 	  "A volume is not accessible from any running node." },
 };
@@ -462,6 +465,9 @@ static void test_cases(void)
 		  "WARNING: VM web1 runs on n1, which is not one of its allowed owners" },
 		{ "hangs", HANGS, NULL, NULL, "{\"trouble\": {\"state\": \"hung\"}}",
 		  STATUS_WARNING, "WARNING: VM web1 has a hung guest" },
+		{ "not thawed", FROZEN, NULL, NULL, "{\"freeze\": \"thaw-owed\"}", STATUS_CRITICAL,
+		  "CRITICAL: VM web1 is waiting to be thawed: its guest may be unable to write to "
+		  "its file systems" },
 		{ "a clock", CLOCK,
 		  "{\"clock_problems\": [{\"name\": \"n1\", \"reason\": \"late\"}]}", NULL, NULL,
 		  STATUS_WARNING, "WARNING: late" },

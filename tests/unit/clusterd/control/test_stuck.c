@@ -7,7 +7,9 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "clusterd/core/core.h"
+#include "clusterd/core/state/record.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/said.h"
@@ -175,6 +177,80 @@ static void test_guest_stands_still(void)
 	}
 }
 
+enum disk_work { NO_WORK, COPIES, HAS_MOVED, MAKES, FREEZES, SAVES, MERGES };
+
+static void give_disk_work(Wire__Vm *vm, enum disk_work work)
+{
+	Wire__VmSnapshot *snapshot;
+
+	vm->action = work == NO_WORK ? WIRE__VM__ACTION__NO_ACTION : WIRE__VM__ACTION__SNAPSHOT;
+	if (work == COPIES || work == HAS_MOVED) {
+		vm->disk_move = wire_new(&wire__disk_move__descriptor);
+		vm->disk_move->state = work == COPIES ? WIRE__DISK_MOVE__STATE__COPYING
+						      : WIRE__DISK_MOVE__STATE__MOVED;
+		vm->disk_move->begun = true;
+	}
+	if (work < MAKES)
+		return;
+	vm->snapshots = mem_new_array(Wire__VmSnapshot *, 1);
+	snapshot = vm->snapshots[vm->n_snapshots++] = wire_new(&wire__vm_snapshot__descriptor);
+	snapshot->frozen = work != SAVES;
+	wire_set(&snapshot->image, work == SAVES ? "/v/memory" : "");
+	snapshot->state = work == MAKES	   ? WIRE__VM_SNAPSHOT__STATE__MAKING
+			  : work == MERGES ? WIRE__VM_SNAPSHOT__STATE__MERGING
+					   : WIRE__VM_SNAPSHOT__STATE__SWITCHING;
+}
+
+static void test_disk_work(void)
+{
+	static const struct {
+		enum disk_work work;
+		bool has_left;
+		unsigned wall_s;
+		const char *message;
+	} cases[] = {
+		{ NO_WORK, true, 999, NULL },
+		{ COPIES, false, 999, NULL },
+		{ COPIES, true, 0, MSG_STUCK_DISK_SWITCH },
+		{ HAS_MOVED, true, 0, MSG_STUCK_DISK_SWITCH },
+		{ MERGES, false, 999, NULL },
+		{ MERGES, true, 0, MSG_STUCK_DISK_SWITCH },
+		{ MAKES, true, 999, NULL },
+		{ FREEZES, false, 299, NULL },
+		{ FREEZES, false, 300, MSG_STUCK_FROZEN_LONG },
+		{ FREEZES, true, 0, MSG_STUCK_FROZEN },
+		{ SAVES, false, 999, NULL },
+		{ SAVES, true, 0, MSG_STUCK_FROZEN },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct core *core = control_fixture_core(1, 10);
+		Wire__Vm *vm = state_open(core_state(core), WIRE__TABLE__TABLE_VM, 100);
+		struct view_source source = control_fixture_source(core);
+		json_auto_t *list = NULL;
+		const json_t *first;
+
+		control_fixture_host(core, 1,
+				     cases[i].has_left ? WIRE__NODE__STATE__LEFT
+						       : WIRE__NODE__STATE__UP, false);
+		vm->phase = WIRE__VM__PHASE__RUN;
+		vm->wanted = WIRE__VM__WANTED__RUNNING;
+		vm->owner = 1;
+		vm_hold(vm, 1, 1);
+		give_disk_work(vm, cases[i].work);
+		control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
+		source.wall_ms = cases[i].wall_s * UINT64_C(1000);
+		list = stuck_list(&source);
+		first = json_array_get(list, 0);
+		CU_ASSERT_EQUAL(json_array_size(list), cases[i].message != NULL);
+		if (cases[i].message)
+			CU_ASSERT(field_true(first, "critical") &&
+				  said_has(field_text(first, "reason"), SAID(cases[i].message)));
+		wire_free(vm);
+		core_free(core);
+	}
+}
+
 static void expect_of_carry(Wire__Carry carry, const char *words)
 {
 	Wire__Carry *carries[] = { &carry };
@@ -275,5 +351,6 @@ static void test_volumes(void)
 
 UNIT_MAIN("clusterd/control/stuck", { "vms", test_vms }, { "drain", test_drain },
 	  { "stale copy", test_stale_copy }, { "volumes", test_volumes },
+	  { "work on disks", test_disk_work },
 	  { "a guest that stands still", test_guest_stands_still },
 	  { "an arrival that is not reported", test_arrival_unreported })
