@@ -17,6 +17,7 @@
 #include "clusterctl/cmd/volume_portals.h"
 #include "clusterctl/cmd/volume_witness.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/content/removal.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "messages/released.h"
@@ -458,6 +459,21 @@ static int volume_set_and_wait(struct ctl *ctl, const struct cli_call *call, con
 			       state, &change);
 }
 
+static bool drops_are_unneeded(struct ctl *ctl, const struct cli_call *call,
+			       struct ctl_error *ret_error)
+{
+	json_auto_t *changes = arguments_changes(call, 1);
+	const json_t *change;
+	size_t i;
+
+	json_array_foreach(changes, i, change)
+		if (field_is(change, "key", "drop") &&
+		    !content_may_drop(ctl, cli_word(call, 0), field_text(change, "value"),
+				      ret_error))
+			return false;
+	return true;
+}
+
 int cmd_volume_set(struct ctl *ctl, const struct cli_call *call)
 {
 	const struct change change = { .name = cli_word(call, 0), .done = "%s is changed" };
@@ -468,7 +484,8 @@ int cmd_volume_set(struct ctl *ctl, const struct cli_call *call)
 		error = ctl_error_make(EXIT_USAGE, "invalid",
 				       "specify what to change: KEY=VALUE, or --ask-secret for a "
 				       "new password");
-	if (error.text || !secret_get(call, change.name, &secret, &error))
+	if (error.text || !drops_are_unneeded(ctl, call, &error) ||
+	    !secret_get(call, change.name, &secret, &error))
 		return ctl_fail(ctl, &error);
 	return change_and_wait(
 		ctl, "volume_set",

@@ -242,6 +242,51 @@ bool content_are_unneeded(struct ctl *ctl, const json_t *volumes, const struct a
 	return ok;
 }
 
+/* The daemon's refusals, such as that of a VM's own disk, come before those of the rule. */
+static bool daemon_would_drop(struct ctl *ctl, const char *volume, const char *disk,
+			      struct ctl_error *ret_error)
+{
+	json_auto_t *verdict = NULL;
+
+	return ctl_change(ctl,
+			  json_pack("{s:s,s:b,s:{s:{s:s,s:[{s:s,s:s}]}}}", "do", "command", "plan",
+				    true, "command", "volume_set", "name", volume, "changes", "key",
+				    "drop", "value", disk),
+			  &verdict, ret_error);
+}
+
+bool content_may_drop(struct ctl *ctl, const char *volume, const char *disk,
+		      struct ctl_error *ret_error)
+{
+	json_auto_t *status = NULL, *volumes = NULL;
+	_cleanup_(argv_free) struct argv paths = { 0 };
+	_cleanup_(freep) char *path = NULL;
+	const json_t *each;
+	bool is_unneeded;
+	size_t i;
+
+	/* The space for a disk's growth holds no data yet. */
+	if (strncmp(disk, "growing/disk", strlen("growing/disk")) == 0)
+		return true;
+	if (!daemon_would_drop(ctl, volume, disk, ret_error) ||
+	    !ctl_ask_object(ctl, ctl_request("status"), &status, ret_error))
+		return false;
+	/* The rule refuses every disk at such a level, and no other command deletes one. */
+	if (field_number(json_object_get(status, "cluster"), "feature_level") < LEVEL_OF_JOBS)
+		return true;
+	if (!ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
+		return false;
+	json_array_foreach(volumes, i, each)
+		if (!path && field_is(each, "name", volume))
+			path = mem_printf("%s/%s", field_text(each, "target"), disk);
+	if (path)
+		argv_add(&paths, path);
+	content_deadline_begin(ctl);
+	is_unneeded = content_are_unneeded(ctl, volumes, &paths, NULL, true, ret_error);
+	content_deadline_end();
+	return is_unneeded;
+}
+
 /* Whether the file is a disk in the directory of a VM that no longer exists. */
 static bool is_abandoned(struct ctl *ctl, const json_t *file)
 {

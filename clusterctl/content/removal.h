@@ -17,6 +17,10 @@
 bool content_are_unneeded(struct ctl *ctl, const json_t *volumes, const struct argv *paths,
 			  const char *leaving, bool is_plan, struct ctl_error *ret_error);
 
+/* The same for volume set drop=, with the name of an lvm volume and of its disk. */
+bool content_may_drop(struct ctl *ctl, const char *volume, const char *disk,
+		      struct ctl_error *ret_error);
+
 /* Whether no QEMU on any machine has the file open. */
 bool content_is_closed(const char *path, struct ctl_error *ret_error);
 

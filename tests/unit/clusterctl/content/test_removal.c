@@ -96,5 +96,55 @@ static void test_unknown(void)
 	}
 }
 
+#define DROP(plan)                                                                                 \
+	"{\"do\":\"command\"," plan "\"command\":{\"volume_set\":{\"name\":\"fast\",\"changes\":"  \
+	"[{\"key\":\"drop\",\"value\":\"old/vda.raw\"}]}}}"
+#define ACCEPTED OK("{\"text\":\"\",\"op\":0,\"record\":5}")
+#define AT_LEVEL(n)                                                                                \
+	OK("{\"current\":true,\"node\":{\"id\":1},\"cluster\":{\"feature_level\":" n "}}")
+
+/* No record names the disk, and only the header of the image on n2 may. */
+static void play_drop(const char *answer, bool reads_definition, int exit, const char *err)
+{
+	struct scene scene = {
+		.line = "volume set fast drop=old/vda.raw", .exit = exit, .err = err,
+		.script = {
+			{ DROP("\"plan\":true,"), { ACCEPTED } },
+			{ ASK("status"), { AT_LEVEL("3") } },
+			{ ASK("volumes"), { OK("[{\"name\":\"fast\",\"driver\":\"lvm\","
+					       "\"target\":\"/nowhere/fast\"}]") } },
+			{ ASK("jobs"), { OK("[]") } },
+			{ ASK("vms"), { OK("[{\"name\":\"web\",\"essence\":{\"disks\":[{\"source\":"
+					   "\"" TOP "\",\"format\":\"qcow2\"}]}}]") } },
+			{ ASK("status"), { AT_LEVEL("3") } },
+			{ ASK("nodes"), { OK(NODES) } },
+			{ "{\"do\":\"headers\",\"images\":{\"paths\":[\"" TOP "\"]}}", { answer } },
+		},
+	};
+
+	if (reads_definition)
+		scene.script[8] =
+			(struct exchange){ ASK("dumpxml"), { OK("{\"xml\":\"<domain/>\"}") } };
+	if (!exit)
+		scene.script[9] = (struct exchange){ DROP(""), { ACCEPTED } };
+	fake_daemon_play(&scene);
+}
+
+static void test_drop(void)
+{
+	set_up();
+	play_drop(READ_BY_N2, true, 0, "fast is changed");
+	play_drop(ON_BOTH(ANSWER("n2", FINDING(TOP, "is", "qcow2") ","
+				 FINDING(TOP, "part:raw", "/nowhere/fast/old/vda.raw"))),
+		  false, 1, "is still used by web");
+	play_drop(ON_BOTH("{\"node_name\":\"n2\",\"answered\":false}"), true, 1,
+		  "image remove /nowhere/fast/old/vda.raw --assume-unused");
+	fake_daemon_play(&(struct scene){
+		.line = "volume set fast drop=old/vda.raw", .err = "fast is changed",
+		.script = { { DROP("\"plan\":true,"), { ACCEPTED } },
+			    { ASK("status"), { AT_LEVEL("2") } },
+			    { DROP(""), { ACCEPTED } } } });
+}
+
 UNIT_MAIN("clusterctl/content/removal", { "read elsewhere", test_read_elsewhere },
-	  { "unknown", test_unknown })
+	  { "unknown", test_unknown }, { "drop", test_drop })
