@@ -28,12 +28,15 @@ slow_backup() {
 	until_true "it copies" job_is $name copying
 	done_ ctl settings set backup.bandwidth_mib_s 0
 }
+mount_store() { done_ lab exec n2 mount --bind /clusterstorage/.vault /var/vault; }
 last_backup() { ctl operation list --json | field '[o["outcome"] for o in d if o["kind"] == "backup"][-1]'; }
 
 mkdir -m 777 "$share"
 for node in $(nodes); do mount_share "$node"; done
 done_ ctl volume add vms dir:/var/vms --declared-shared
 add_vault
+done_ lab exec n2 sh -ec 'rm /var/vault; mkdir /var/vault'
+mount_store
 add_on_share $name n2
 one_boot=$(boot $name)
 dd if=/dev/urandom of="$share/$name/disk.raw" bs=1M seek=1 count=15 conv=notrunc status=none
@@ -49,12 +52,12 @@ wait "$waiter" || fail "the backup has failed: $(cat "$scratch/said")"
 
 note "the node that copies loses the store, and has an empty directory in its place"
 slow_backup
-done_ lab exec n2 sh -ec 'rm /var/vault; mkdir /var/vault'
+done_ lab exec n2 umount -l /var/vault
 limit_s=200 until_true "the backup is over" is_tidy $name
 equal "its outcome" failed "$(last_backup)"
 has "its reason" 'nothing is mounted at /var/vault' "$(vm_of $name 'd["backup"]["problem"]')"
 equal "files on the disk of n2" "" "$(lab exec n2 find /var/vault -type f -size +0)"
-done_ lab exec n2 sh -ec 'rm -r /var/vault; ln -s /clusterstorage/.vault /var/vault'
+mount_store
 has_store() { [[ $(ctl volume show vault --json | field 'len(d["missing_on"])') == 0 ]]; }
 until_true "all nodes have the store" has_store
 
