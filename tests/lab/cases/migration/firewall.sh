@@ -47,7 +47,7 @@ fails_soon ':165(09|14).: Connection timed out'
 note "a drain knows of that"
 before_drain=$(count_events vm.migration-failed)
 done_ ctl node drain n1
-for vm in walled-a walled-b walled-c; do runs_on $vm n3 || fail "$vm is not on n3"; done
+for vm in walled-a walled-b walled-c; do equal "the node of $vm" n3 "$(owner $vm)"; done
 equal "failed migrations" "$before_drain" "$(count_events vm.migration-failed)"
 done_ ctl node resume n1
 
