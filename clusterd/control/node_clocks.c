@@ -11,8 +11,10 @@
 
 enum {
 	STALE_MS = 35000,
+	/* A few seconds harm nothing, and validate reports them. */
+	OFF_MS = CLOCKS_FAIL_MS,
 	/* A clock at the limit must not have its warning come and go. */
-	MENDED_MS = CLOCKS_WARN_MS * 3 / 4,
+	MENDED_MS = OFF_MS * 3 / 4,
 };
 
 static uint64_t distance_ms(int64_t ahead_ms)
@@ -45,7 +47,7 @@ static void compare_clocks(struct node_clocks *clocks, uint64_t now_ms)
 			all_ms[n++] = clock_reads_ms(&clocks->nodes[i], now_ms);
 	for (size_t i = 0; i < JUDGE_NODES; i++) {
 		struct node_clock *clock = &clocks->nodes[i];
-		uint64_t limit_ms = clock->ahead_ms ? MENDED_MS : CLOCKS_WARN_MS;
+		uint64_t limit_ms = clock->ahead_ms ? MENDED_MS : OFF_MS;
 		int64_t ahead_ms = 0;
 
 		if (clock_is_known(clock, now_ms))

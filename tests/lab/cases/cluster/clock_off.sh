@@ -25,16 +25,16 @@ equal "the problems at first" "" "$(clock_problems n1)"
 note "it is three years behind"
 shift_clock -1095d
 for node in n1 n2 n3; do
-	limit_s=60 until_true "$node says so" says $node 'the clock of n2 is 1095 d behind other nodes: [^;]*chronyc makestep there'
+	until_true "$node says so" says $node 'the clock of n2 is 1095 d behind other nodes: [^;]*chronyc makestep there'
 done
 has "status" 'WARNING.*the clock of n2 is 1095 d behind' "$(ctl status || true)"
 
 note "it jumps ahead, and is mended"
 event=$(last_event)
-shift_clock +10
-limit_s=60 until_true "n1 says so" says n1 'the clock of n2 is 10(\.0)? s ahead [^;]*'
+shift_clock +600
+until_true "n1 says so" says n1 'the clock of n2 is 10 min ahead [^;]*'
 shift_clock +0
 for node in n1 n2 n3; do
-	limit_s=60 until_true "$node warns no more" says $node ''
+	until_true "$node warns no more" says $node ''
 done
 equal "the last event" "$event" "$(last_event)"

@@ -65,20 +65,20 @@ static void test_off_and_mended(void)
 static void test_limit(void)
 {
 	begin(3);
-	tell(3, 3, 1999);
+	tell(3, 3, 59999);
 	expect(0, NULL);
-	tell(3, 3, 2000);
-	expect(1, "n2 is 2");
-	tell(3, 3, 1900);
-	expect(1, "n2 is 2");
-	tell(3, 3, 1400);
+	tell(3, 3, 60000);
+	expect(1, "n2 is 1 min");
+	tell(3, 3, 50000);
+	expect(1, "n2 is 50 s");
+	tell(3, 3, 44000);
 	expect(0, NULL);
 }
 
 static void test_late_messages(void)
 {
 	begin(3);
-	tell(2, 3, -9000);
+	tell(2, 3, -90000);
 	expect(0, NULL);
 }
 
