@@ -401,8 +401,10 @@ class Proof:
                 guest.boot(a)
                 source, target = a.mark(), b.mark()
                 request = guest.send(a, migrate=self.migrate("n2"))
+                a.wait(lambda f: f.get("type") == "agent-news" and f["body"].get("progress", {}).get("done"), source)
+                # The pause is too short to add a rule. During the copy only keepalives come, and those are small.
+                shell.stdin.write("nft add rule inet lost in tcp sport 16509 ip length gt 130 drop\n")
                 a.news(guest.uuid, "paused", source)
-                shell.stdin.write("nft add rule inet lost in tcp sport 16509 drop\n")
                 b.news(guest.uuid, "complete", target)
                 time.sleep(wait_s)
                 over = guest.ask(a, hand_over={"guard_ms": 2000})
