@@ -258,6 +258,7 @@ static bool daemon_would_drop(struct ctl *ctl, const char *volume, const char *d
 bool content_may_drop(struct ctl *ctl, const char *volume, const char *disk,
 		      struct ctl_error *ret_error)
 {
+	static const char growing[] = "growing/disk";
 	json_auto_t *status = NULL, *volumes = NULL;
 	_cleanup_(argv_free) struct argv paths = { 0 };
 	_cleanup_(freep) char *path = NULL;
@@ -266,7 +267,8 @@ bool content_may_drop(struct ctl *ctl, const char *volume, const char *disk,
 	size_t i;
 
 	/* The space for a disk's growth holds no data yet. */
-	if (strncmp(disk, "growing/disk", strlen("growing/disk")) == 0)
+	if (strncmp(disk, growing, strlen(growing)) == 0 &&
+	    !disk[strlen(growing) + strspn(disk + strlen(growing), "0123456789")])
 		return true;
 	if (!daemon_would_drop(ctl, volume, disk, ret_error) ||
 	    !ctl_ask_object(ctl, ctl_request("status"), &status, ret_error))

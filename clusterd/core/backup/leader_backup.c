@@ -332,7 +332,8 @@ static bool give_up_on_owner(const struct backup_places *places, const Wire__Vm 
 	watched->blocked_job = why ? job->id : 0;
 	if (!why || !leader_lasted(core, watched->blocked_ms, NODE_PATIENCE_MS, places->update))
 		return false;
-	if (!may_propose(places, vm, STEP(FAILED), REPEAT_MS))
+	/* A cancel names no job, so a repetition that comes late would hit the next one. */
+	if (!may_propose(places, vm, STEP(FAILED), NODE_PATIENCE_MS))
 		return true;
 	if (job->state == BACKUP_STATE(MERGING))
 		propose_end(places, vm);
