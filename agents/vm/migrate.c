@@ -362,7 +362,8 @@ static bool take_next_method(struct request *request, struct migration *move,
 {
 	struct copy_means means;
 
-	if (outcome->code == OUTCOME_FAILED && move->method.channels && !move->was_aborted) {
+	if ((outcome->code == OUTCOME_FAILED || outcome->code == OUTCOME_UNREACHED) &&
+	    move->method.channels && !move->was_aborted) {
 		move->method.channels = 0;
 		return true;
 	}

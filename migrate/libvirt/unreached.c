@@ -26,7 +26,7 @@ static pid_t pid_in_file(const char *path)
 
 void unreached_limit_wait(const char *uuid)
 {
-	pid_t pid = pid_in_file("/run/libvirtd.pid");
+	pid_t pid = pid_in_file("/run/virtqemud.pid") ?: pid_in_file("/run/libvirtd.pid");
 
 	if (pid > 0)
 		copy_sockets_limit_connects(pid, COPY_SOCKETS_ANY_PORT);

@@ -212,7 +212,7 @@ uint64_t arbiter_failing_nodes(const struct state *state, uint64_t clock_ms, uin
 		failures[op->to] += op->outcome == WIRE__OPERATION__OUTCOME__FAILED &&
 				    arbiter_is_optional(op->cause);
 		/* A firewall stops every VM alike, whoever has asked for the migration. */
-		if (network_was_unreached(op))
+		if (network_was_unreached(state, op))
 			failures[op->to] = FAILURES_MAX;
 	}
 	for (uint32_t id = 1; id <= PLAN_NODES; id++)

@@ -53,9 +53,11 @@ static const char *given_up_or(const struct vm_context *context, const char *oth
 static bool move_again(struct vm_context *context, const struct exec_done *done)
 {
 	const struct local_vm *local = context->local;
+	bool has_failed = done->code == WIRE__AGENT_REPLY__CODE__FAILED ||
+			  done->code == WIRE__AGENT_REPLY__CODE__UNREACHED;
 
-	if (done->code != WIRE__AGENT_REPLY__CODE__FAILED || is_called_off(context) ||
-	    context->vm->drop || !domain_is(context, STATE(RUNNING)) || local->moves >= MOVES_MAX ||
+	if (!has_failed || is_called_off(context) || context->vm->drop ||
+	    !domain_is(context, STATE(RUNNING)) || local->moves >= MOVES_MAX ||
 	    done->at_ms >= local->moved_ms + MOVE_BEGINS_MS)
 		return false;
 	if (context->core->now_ms >= done->at_ms + MOVE_PAUSE_MS)

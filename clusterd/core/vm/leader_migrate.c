@@ -15,6 +15,7 @@
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/surroundings.h"
 #include "messages/vm.h"
+#include "wire/limits.h"
 
 /* A destination whose daemon starts anew is back in a moment. */
 enum { BACK_MS = 30000 };
@@ -60,14 +61,21 @@ static bool has_better_destination(const struct core *core, const Wire__Vm *vm)
 {
 	const Wire__Node *from = state_node(core->state, vm->owner);
 	const struct evicted_vm evicted = { vm, WIRE__VM__DRAIN__LIVE };
-	uint64_t unreached;
+	uint64_t unreached, others;
+	char why[WIRE_TEXT_MAX];
 
 	if (!vm->queued->drain || vm->queued->how != WIRE__VM_MOVE__HOW__LIVE || !from ||
 	    !from->drain)
 		return false;
 	unreached = network_unreached_nodes(core->state, from->drain->op);
-	return (unreached & vm_phase_bit(vm->queued->to)) &&
-	       (place_open_nodes(core->state, core->standing.ready_nodes, &evicted) & ~unreached);
+	if (!(unreached & vm_phase_bit(vm->queued->to)))
+		return false;
+	others = place_open_nodes(core->state, core->standing.ready_nodes, &evicted) & ~unreached;
+	for (; others; others &= others - 1)
+		if (place_fits(core->state, &core->loads, core->standing.ready_nodes, vm,
+			       (uint32_t)__builtin_ctzll(others) + 1, why, sizeof(why)))
+			return true;
+	return false;
 }
 
 /* The VMs whose copies are about to end, by the last reports. */

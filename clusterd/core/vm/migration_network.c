@@ -170,11 +170,16 @@ const char *network_blocked(const struct state *state, uint32_t from, uint32_t t
 	return NULL;
 }
 
-bool network_was_unreached(const Wire__Operation *op)
+bool network_was_unreached(const struct state *state, const Wire__Operation *op)
 {
-	return op->kind == WIRE__OPERATION__KIND__LIVE &&
-	       op->outcome == WIRE__OPERATION__OUTCOME__FAILED &&
-	       message_is(op->text, MSG_STUCK_UNREACHED);
+	const Wire__Node *to;
+
+	if (op->kind != WIRE__OPERATION__KIND__LIVE ||
+	    op->outcome != WIRE__OPERATION__OUTCOME__FAILED ||
+	    !message_is(op->text, MSG_STUCK_UNREACHED))
+		return false;
+	to = state_node(state, op->to);
+	return to && to->since_ms <= op->ended_ms;
 }
 
 uint64_t network_unreached_nodes(const struct state *state, uint64_t after_op)
@@ -190,7 +195,7 @@ uint64_t network_unreached_nodes(const struct state *state, uint64_t after_op)
 			continue;
 		if (op->outcome == WIRE__OPERATION__OUTCOME__DONE)
 			reached |= vm_phase_bit(op->to);
-		else if (network_was_unreached(op))
+		else if (network_was_unreached(state, op))
 			unreached |= vm_phase_bit(op->to) & ~reached;
 	}
 	return unreached;

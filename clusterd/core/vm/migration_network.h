@@ -36,8 +36,11 @@ uint32_t network_switch_ms(const struct state *state);
 /* NULL, or why no memory goes from one to the other: a sentence, in room. */
 const char *network_blocked(const struct state *state, uint32_t from, uint32_t to, char *room,
 			    size_t size);
-/* Whether the operation is a live migration that could not connect to its destination. */
-bool network_was_unreached(const Wire__Operation *op);
+/*
+ * Whether the operation is a live migration that could not connect to its destination, and that has
+ * not been away since: a node that has just died takes no connection either.
+ */
+bool network_was_unreached(const struct state *state, const Wire__Operation *op);
 /* The nodes that were not reached in an operation after that one, and have taken no VM since. */
 uint64_t network_unreached_nodes(const struct state *state, uint64_t after_op);
 
