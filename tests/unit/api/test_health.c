@@ -81,7 +81,7 @@ static const struct {
 	[UNSTEADY] = { STATUS_WARNING,
 	  "A node was cut off from the others repeatedly." },
 	[CLOCK] = { STATUS_WARNING,
-	  "A node's clock differs from those of other nodes by 2 s or more." },
+	  "A node's clock differs from those of other nodes by a minute or more." },
 	[UNPROVABLE] = { STATUS_WARNING,
 	  "A node's fence device failed its last test, and the node has no other working "
 	  "device." },

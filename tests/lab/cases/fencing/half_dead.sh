@@ -20,6 +20,25 @@ until_true "all are up" all_up
 add_on $name n2
 until_true "it is protected" is_protected
 
+note "the store is damaged"
+one_boot=$(boot $name)
+lab service n2 stop clusterd
+done_ lab exec n2 sh -ec 'cd /var/lib/clusterd; rm -f cluster.db-*; yes | head -c 8192 | dd of=cluster.db conv=notrunc'
+lab service n2 start clusterd
+until_true "all are up" all_up
+until_true "it is protected" is_protected
+has "the files of n2" 'cluster.db.damaged-' "$(lab exec n2 ls /var/lib/clusterd)"
+equal "its boot" "$one_boot" "$(boot $name)"
+
+note "Corosync hangs on a node without VMs"
+corosync=$(lab exec n3 cat /run/lab/corosync.pid)
+done_ lab exec n3 kill -STOP "$corosync"
+is_stalled() { { ctl_on n3 status || true; } | tee /dev/stderr | grep '^CRITICAL: Corosync has delivered no message' >/dev/null; }
+until_true "n3 says so itself" is_stalled
+done_ lab exec n3 kill -CONT "$corosync"
+until_true "all are up" all_up
+until_true "it is protected" is_protected
+
 note "libvirtd is gone"
 lab service n2 stop libvirtd
 until_true "the VM is not protected" unprotected_for "n2 cannot reach its libvirt"
