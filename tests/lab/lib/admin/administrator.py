@@ -13,8 +13,8 @@ from . import cluster_steps, data_steps, events, hardware_steps, judge, life_ste
 from .finding import OF_ANSWERS, Finding
 from .look import keeps_failing
 from .model import Model
-from .step import KINDS
-from .world import NODES, bare
+from .step import KINDS, Step
+from .world import NODES, World, bare
 
 COMMANDS = {name for name, kind in KINDS.items() if kind.__module__ in (
     module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, site_steps))} | {
@@ -72,6 +72,8 @@ def clash(first, second, shape):
 
 
 class Administrator:
+    world_kind, judge_kind = World, judge.Judge
+
     def __init__(self, world, counts, rarer):
         """counts has the steps by kind and outcome. rarer has how often each kind has led to a finding."""
         self.world, self.counts, self.rarer = world, counts, rarer
@@ -81,12 +83,23 @@ class Administrator:
 
     # ------------------------------------------------------------ drawing
 
+    def favour(self, kind: type[Step]) -> float:
+        """The factor by which the present state of the lab raises its weight."""
+        return 1
+
+    def can_take(self, step: Step) -> bool:
+        return True
+
+    def gives_up(self, key: str) -> bool:
+        """Whether it stops the VM, and waits no longer for its start."""
+        return keeps_failing(self.look.records[key])
+
     def draw_step(self, chance, seed, number, beside=None):
         """A step is mostly about the VM of the last one, because that is where features meet."""
         known, shape = self.world.known(), self.world.shape
         kinds = [kind for name, kind in KINDS.items() if (name in known or name not in COMMANDS) and shape in (kind.shapes or [shape])]
         weights = [kind.weight * random.Random(f"{seed} {number // SEASON} {kind.command}").choice([0.3, 0.3, 0.7, 0.7, 3])
-                   / (1 + self.rarer[kind.command]) for kind in kinds]
+                   / (1 + self.rarer[kind.command]) * self.favour(kind) for kind in kinds]
         last = beside or (self.turns[-1].steps[-1] if self.turns else None)
         vm = last and (last.args.get("new") or last.vm) if chance.random() < (0.8 if beside else 0.6) else None
         for _ in range(1000):
@@ -94,8 +107,10 @@ class Administrator:
             draws = [kind.draw(chance, self.look, number) for _ in range(6 if vm else 1)]
             args = next((args for args in draws if args and args.get("vm") == vm), draws[0])
             step = args is not None and kind(number, **args, **({"detached": True} if kind.can_detach and chance.random() < 0.1 else {}))
-            if step and not (beside and (clash(beside, step, shape)
-                                         or vm and step.vm != vm and not step.is_fault and chance.random() < 0.7)):
+            if not step or not self.can_take(step):
+                continue
+            if not (beside and (clash(beside, step, shape)
+                                or vm and step.vm != vm and not step.is_fault and chance.random() < 0.7)):
                 return step
         return None
 
@@ -125,8 +140,8 @@ class Administrator:
 
     def draw(self, seed, number, overlaps):
         chance = random.Random(f"{seed} {number}")
-        for key, record in self.look.records.items():
-            if keeps_failing(record):
+        for key in self.look.records:
+            if self.gives_up(key):
                 return Turn([life_steps.Stop(number, vm=self.look.vms[key]["name"], words=[])])
         last = self.turns[-1].steps if self.turns else []
         if len(last) == 1 and "advised" not in last[0].args and (advice := judge.advice_of(last[0], self.look, number)):
@@ -147,10 +162,17 @@ class Administrator:
 
     # ------------------------------------------------------------ acting
 
-    def act(self, turn):
+    def choose_via(self, turn: Turn) -> None:
         """Commands go to a node that no step of the turn strikes."""
         struck = {step.args.get("node") for step in turn.steps if step.is_fault}
         self.world.near.via = next(node for node in (NODES[0], NODES[2]) if node not in struck)
+
+    def undrawn(self, turn: Turn) -> list[Step]:
+        """The steps that have joined the turn while it was taken."""
+        return []
+
+    def act(self, turn):
+        self.choose_via(turn)
         with contextlib.ExitStack() as stack:
             threads = ThreadPoolExecutor()
             # Told to end, it must take the lab down without waiting for a command.
@@ -213,11 +235,12 @@ class Administrator:
                 counts["unfinished" if self.is_lost else "refused" if step.answer.status else "done"] += 1
                 counts["ms"] += round((time.monotonic() - begun) * 1000 / len(turn.steps))
         self.look = after
-        self.model = judge.learnt(self.model, turn.steps, before, after)
+        taken = turn.steps + self.undrawn(turn)
+        self.model = judge.learnt(self.model, taken, before, after)
         told, balanced = self.told()
-        steps = turn.steps + [cluster_steps.Balancer(turn.steps[0].number, vm=name) for name in balanced]
+        steps = taken + [cluster_steps.Balancer(turn.steps[0].number, vm=name) for name in balanced]
         self.counts["overlapping"]["balancer"] += len(balanced)
-        verdict = judge.Judge(self.world, self.model, steps, before, after, told, self.images)
+        verdict = self.judge_kind(self.world, self.model, steps, before, after, told, self.images)
         for key, vm in after.vms.items():
             # A guest that keeps its memory while it cannot answer is still in the same boot.
             if key in before.vms and vm["state"] not in ("running", "stopped", "failed") and (key, "boot") not in verdict.allowed:
@@ -225,7 +248,7 @@ class Administrator:
         return verdict.findings()
 
     def last_look(self):
-        return judge.Judge(self.world, self.model, [], self.look, self.look, "", self.images).findings()
+        return self.judge_kind(self.world, self.model, [], self.look, self.look, "", self.images).findings()
 
     def recover(self, findings):
         """Removes the VMs that the findings have left in no known state. False: only a new lab helps."""

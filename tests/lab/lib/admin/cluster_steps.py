@@ -66,7 +66,7 @@ class Drain(ForCluster):
         for vm in after.near_vms().values():
             if vm["node"] == self.given[0] and vm["name"] not in self.answer.text:
                 self.wrong("effect", f"{vm['name']} is still on {vm['node']}")
-        for move in self.plan.data["moves"] if self.plan and self.plan.status == 0 else []:
+        for move in self.plan.data["moves"] if self.plan and self.plan.status == 0 and not before.hides_obstacle(self) else []:
             if after.vm(move["vm"])["node"] not in (move["to"], ""):
                 self.wrong("plan", f"{move['vm']} is on {after.vm(move['vm'])['node']}, and the plan had said {move['to']}")
 

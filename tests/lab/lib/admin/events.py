@@ -11,7 +11,7 @@ from .guests import FIRST_BLOCK, Silent
 from .look import replicas_of
 from .model import BLOCKS_IN_MIB
 from .step import LIFE, Step, runs
-from .world import ISOS, MACHINES, NODES, WITH_LUN, World, bare
+from .world import ISOS, MACHINES, NODES, UNTIDY, WITH_LUN, World, bare
 
 
 class InGuest(Step):
@@ -475,7 +475,7 @@ class NodeDies(Surroundings):
                 continue
             if is_protected and self.forecast and not self.forecast.get(vm["name"], {}).get("to"):
                 raise Finding("protected", f"{vm['name']} was protected, and survives had forecast its loss", vm["name"])
-            if is_protected and not self.has_device(before) and not self.has_lun:
+            if is_protected and not self.has_device(before) and not self.has_lun and before.cluster["settings"]["fence.self"] != "yes":
                 raise Finding("protected", f"{vm['name']} was protected on a node without a fence device")
             if (vm["name"] in promised or is_protected) and not self.meanwhile.vms[key]["node"]:
                 raise Finding("protected", f"{vm['name']} was {'' if is_protected else 'not '}protected, a plan had "
@@ -505,7 +505,7 @@ class NodeIsCut(NodeDies):
 
 class NodeFence(NodeDies):
     """The administrator kills a node that works, so all that was promised for its death holds."""
-    command, weight, is_alone, shapes = "node fence", 0.4, True, {"plain", "slow", "vault", "sites"}
+    command, weight, is_alone, shapes = "node fence", 0.4, True, {"plain", "slow", "vault", "sites", UNTIDY}
 
     def strike(self, world, before):
         if not self.has_device(before) or before.cluster["level"] < 4:
@@ -518,7 +518,7 @@ class NodeFence(NodeDies):
 
 
 class PowerOn(NodeDies):
-    command, weight, is_alone, shapes = "node power-on", 0.4, True, {"plain", "slow", "vault", "sites"}
+    command, weight, is_alone, shapes = "node power-on", 0.4, True, {"plain", "slow", "vault", "sites", UNTIDY}
 
     def do(self, world, before, with_plan):
         super().do(world, before, with_plan)
@@ -534,7 +534,7 @@ class PowerOn(NodeDies):
 
 class Rekey(NodeDies):
     """A node dies in one of its steps, or right after it. A peer would need the new token, so these labs have none."""
-    command, weight, is_alone, cluster, shapes = "cluster rekey", 1, True, {"settings"}, {"plain", "slow", "nfs", *WITH_LUN}
+    command, weight, is_alone, cluster, shapes = "cluster rekey", 1, True, {"settings"}, {"plain", "slow", "nfs", UNTIDY, *WITH_LUN}
     STEPS = ["offer", "deal", "trust", "use", "reseal", "ring", "drop", "done"]
 
     @classmethod

@@ -2,7 +2,7 @@
 """A broken promise of the product."""
 
 # The rules that a finding names. After one of these the cluster is in order, and only an answer was not true.
-OF_ANSWERS = {"plan", "why-not", "advice", "effect", "early", "unnamed", "wordless", "litter", "vault"}
+OF_ANSWERS = {"plan", "why-not", "advice", "effect", "early", "unnamed", "wordless", "litter", "vault", "reason"}
 # These must hold in every version.
 OF_SAFETY = {"data", "twice", "crash", "unexpected"}
 

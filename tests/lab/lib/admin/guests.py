@@ -78,7 +78,7 @@ class Silent(Exception):
 
 
 class Running:
-    """One QEMU process, by the status file of libvirt."""
+    """One QEMU process, by the status file of libvirt. It has no socket if its guest is not the servant."""
 
     def __init__(self, site, node, path, status_xml):
         status = xml.fromstring(status_xml)
@@ -87,7 +87,7 @@ class Running:
         self.key, self.name = site.prefix + domain.findtext("uuid"), site.prefix + domain.findtext("name")
         self.socket = next((channel.find("source").get("path")
                             for channel in domain.iterfind("devices/channel") if channel.find("target").get("name") == ORDERS), None)
-        self.slots = {disk.find("target").get("dev"): int(disk.find("address").get("slot"), 16)
+        self.slots = {disk.find("target").get("dev"): int(disk.find("address").get("slot", "0"), 16)
                       for disk in domain.iterfind("devices/disk[@device='disk']") if disk.find("readonly") is None}
         self.macs = sorted(mac.get("address") for mac in domain.iterfind("devices/interface/mac"))
         self.cd = next((source.get("file") for source in domain.iterfind("devices/disk[@device='cdrom']/source")), None)

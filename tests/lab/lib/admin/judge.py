@@ -329,6 +329,7 @@ class Judge:
         touched = {self.before.key(step.vm) for step in self.steps}
         for key, vm in look.vms.items():
             guest = look.running.get(key) if vm["state"] == "running" else None
+            guest = guest if guest and guest.socket else None
             if guest and (not self.steps or key in touched or vm != self.before.vms.get(key) or look.uses[key] != self.before.uses[key]):
                 for target in guest.slots:
                     try:
@@ -383,7 +384,7 @@ class Judge:
         found = []
         for check in self.CHECKS if self.steps else self.CHECKS[:4]:
             try:
-                check(self)
+                getattr(self, check.__name__)()  # a subclass may have its own
             except Finding as finding:
                 found.append(finding)
         return found

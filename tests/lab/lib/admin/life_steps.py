@@ -334,7 +334,8 @@ class Migrate(Step):
             self.wrong("why-not", f"why-not had said: {self.why_not['why']}")
 
     def judge_failure(self, before):
-        if self.why_not and self.why_not["ok"] and runs(before.vm(self.vm)) and not before.troubles["full"]:
+        if self.why_not and self.why_not["ok"] and runs(before.vm(self.vm)) and not before.troubles["full"] \
+                and not before.hides_obstacle(self):
             raise Finding("why-not", f"why-not had nothing against it; {self.answer}")
 
 

@@ -4,9 +4,13 @@ import itertools
 import os
 import re
 import time
+from typing import TYPE_CHECKING
 
 from .guests import Silent
 from .site import BRIDGE, OTHER_BRIDGE
+
+if TYPE_CHECKING:
+    from .step import Step
 
 LEVEL = 4  # the highest feature level of this version
 AT_REST = ("off", "run", "saved", "failed")
@@ -159,7 +163,7 @@ class Look:
         vm, record, guest = self.vms[key], self.records[key], self.running.get(key)
         if guest and vm["state"] != "running" and guest.state == "running":
             raise Unrest(f"{vm['name']} is called {vm['state']}, and runs", vm["name"])
-        if vm["state"] != "running":
+        if vm["state"] != "running" or guest and not guest.socket:
             return
         try:
             vm["boot"], behind_s, is_frozen = guest.vitals(ANSWER_S)
@@ -193,6 +197,10 @@ class Look:
         return {rule for one, other in itertools.combinations(placed, 2) for rule in ("together", "apart")
                 if one[rule] and one[rule] == other[rule] and (one["node"] == other["node"]) == (rule == "apart")
                 and (rule, one[rule]) not in loose}
+
+    def hides_obstacle(self, step: "Step") -> bool:
+        """Whether something is in the step's way that only an attempt can find."""
+        return False
 
     def has_damaged_file(self, name):
         return not set(self.troubles["damaged"]).isdisjoint(self.uses.get(self.key(name), ()))

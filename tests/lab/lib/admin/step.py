@@ -20,6 +20,7 @@ WORDS = {"schedule": ["backup"], "keep": ["backup_keep"], "cd": ["CD"], "limits"
 class Step:
     """args are plain values, so that a step can be done again in another lab, and after other steps."""
     command = ""       # of clusterctl, or a name for what guests and the surroundings do
+    typed = ""         # the command of clusterctl, if the step has another name
     weight = 2
     shapes = None      # those of the lab in which it is drawn, if not all
     changes = set()    # facts of its VM that it may change if it succeeds
@@ -87,10 +88,11 @@ class Step:
         return {}
 
     def do(self, world, before, with_plan):
-        words, site = [*self.command.split(), *self.words(world, before)], self.site(world)
-        if world.has_option(self.command, "--yes") and "--yes" not in words:
+        command = self.typed or self.command
+        words, site = [*command.split(), *self.words(world, before)], self.site(world)
+        if world.has_option(command, "--yes") and "--yes" not in words:
             words.append("--yes")
-        if with_plan and not self.has("--quick") and world.has_option(self.command, "--plan"):
+        if with_plan and not self.has("--quick") and world.has_option(command, "--plan"):
             self.plan = world.ctl(*words, "--plan", site=site, **self.how())
         self.answer = world.ctl(*words, *["--no-wait"] * self.args.get("detached", False), site=site, **self.how())
         if self.args.get("detached") and self.answer.status == 0 and self.answer.data.get("op"):
@@ -138,6 +140,8 @@ class Step:
 
     def is_refused_by_node(self, before):
         """The manual says that no plan knows of inactive disks, nor of backing files before the first start."""
+        if before.hides_obstacle(self):
+            return True
         return "live-migrated here while paused" in self.answer.text or "it came here paused" in self.answer.text or \
             "backing file" in self.answer.text and not (before.record(self.vm) or {}).get("chain_last")
 

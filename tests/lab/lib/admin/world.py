@@ -28,8 +28,10 @@ PASSPHRASE = "five words make a passphrase"
 NODES = ["n1", "n2", "n3"]
 FAR = "far:"
 CLUSTERCTL = BUILD / "clusterctl/clusterctl"
+UNTIDY = "untidy"
 SHAPES = {"plain": "three nodes, two volumes and a store", "slow": "the second volume can stall", "vault": "a vault",
           "sites": "a second cluster of one node", "mixed": "the nodes begin with the last release",
+          UNTIDY: "faults last, nodes are shut down, edits have slips, and VMs have other hardware",
           "gfs2": "whole machines, the second volume is GFS2 on a LUN, and the store is on NFS",
           "lvm": "likewise with a logical volume for each disk", "nfs": "likewise with an NFS export"}
 WITH_LUN = {"gfs2", "lvm"}
@@ -88,7 +90,7 @@ def twin(name):
 
 
 @contextlib.contextmanager
-def new_world(shape):
+def new_world(shape, kind):
     with contextlib.ExitStack() as stack:
         place = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="clusterd-administer-")))
         if place.parts[1] in ("var", "run", "dev", "etc"):
@@ -113,13 +115,15 @@ def new_world(shape):
         lab.dir, lab.keep = place / "lab", True
         # A signal may also arrive while the lab comes up.
         stack.callback(subprocess.run, lab.command("down"), capture_output=True, check=False)
-        yield World(stack.enter_context(lab), shape, place, build, directories)
+        yield stack.enter_context(contextlib.closing(kind(stack.enter_context(lab), shape, place, build, directories)))
 
 
 class World:
+    site_kind, look_kind = Site, Look
+
     def __init__(self, lab, shape, place, build, directories):
         self.shape, self.place, self.directories, self.lab = shape, place, directories, lab
-        kind, home = (MachineSite, SHARED) if shape in MACHINES else (Site, place)
+        kind, home = (MachineSite, SHARED) if shape in MACHINES else (self.site_kind, place)
         self.near = kind(lab, "", NODES, build, {name: f"{home}/{name}" for name in ("second", "third")}, place / "store")
         self.sites = [self.near]
         if shape == "sites":
@@ -133,6 +137,9 @@ class World:
         self.patience_s, self.work_s = IDLE_S, WORK_S * self.near.pace
         # The sizes of logical volumes go in steps.
         self.step_mib = 4 if shape == "lvm" else 1
+
+    def close(self) -> None:
+        """Undoes what would keep the lab from ending."""
 
     def volume_words(self, site, name):
         """The words of volume add behind the name."""
@@ -213,14 +220,14 @@ class World:
         self.script.append(line)
         say(f"   {line}")
 
-    def ctl(self, *words, site=None, quiet=False, environment=None, secret=""):
+    def ctl(self, *words, site=None, quiet=False, environment=None, secret="", node=None):
         site = site or self.near
         line = shlex.join([*(f"{name}={value}" for name, value in (environment or {}).items()),
                            "far/clusterctl" if site.prefix else "clusterctl", *map(str, words)])
         if not quiet:
             self.note(f"echo {shlex.quote(secret)} | {line}" if secret else line)
         try:
-            done = site.execute(site.via, site.clusterctl()[1], *words, "--json", environment=environment,
+            done = site.execute(node or site.via, site.clusterctl()[1], *words, "--json", environment=environment,
                                 text=secret and f"{secret}\n", limit_s=self.work_s)
         except subprocess.TimeoutExpired as error:
             raise Finding("endless", f"`{line}` has not ended after {self.work_s} s") from error
@@ -304,10 +311,17 @@ class World:
     def wait_for(self, what, condition):
         wait_for(what, condition, self.work_s, 0.1 * self.near.pace)
 
+    def stays_off(self, node: str) -> bool:
+        return False
+
+    def waits_again(self, unrest: Unrest, waited_s: float) -> bool:
+        """Whether the wait for rest begins again, as after the removal of a cause of the unrest."""
+        return False
+
     def boot_fenced(self):
         """As an administrator would, it switches on what is off, once the cluster has dealt with that."""
         for node in NODES:
-            if not self.lab.is_on(node) and let_go(self.lab, self.near.via, node):
+            if not self.lab.is_on(node) and not self.stays_off(node) and let_go(self.lab, self.near.via, node):
                 self.note(f"lab start {node}")
                 self.near.boot(node)
 
@@ -319,7 +333,7 @@ class World:
             try:
                 if not away:
                     self.boot_fenced()
-                look = Look(self, away)
+                look = self.look_kind(self, away)
                 if last and last.mark() == look.mark():
                     look.complete(self)
                     return look
@@ -328,6 +342,8 @@ class World:
                 last, unrest = None, error
             except (OSError, ValueError, RuntimeError) as error:
                 last, unrest = None, Unrest(f"the daemon does not answer: {error}", is_work=True)
+            if self.waits_again(unrest, time.monotonic() - begun):
+                begun = worked = time.monotonic()
             now = time.monotonic()
             worked = now if unrest.is_work else worked
             if now > begun + self.work_s or now > worked + self.patience_s * self.near.pace:

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Edits and specs with slips, documents that have become stale, and the way back."""
+import json
+from random import Random
+
+from ..guests import FIRST_BLOCK
+from ..look import LEVEL
+from ..model import BLOCKS_IN_MIB, Model
+from ..site import OUTSIDE
+from ..step import HARDWARE, LIFE, Step
+from ..world import UNTIDY
+from .look import UntidyLook
+from .slips import IN_DEFINITIONS, IN_SPECS, slips_of
+from .world import UntidyWorld
+
+
+class EditSlips(Step):
+    """The cluster may refuse it, or accept it and no longer call the VM protected."""
+    command, typed, weight, shapes, changes = "an edit has a slip", "vm edit", 7, {UNTIDY}, {"nics"}
+
+    @classmethod
+    def more(cls, chance: Random, vm: dict, number: int) -> dict:
+        return {"slip": chance.choice(sorted(IN_DEFINITIONS))}
+
+    def how(self) -> dict:
+        return {"environment": {"EDITOR": f"sed -E -i -f {OUTSIDE}/edit-{self.number}.sed"}}
+
+    def script(self) -> str:
+        return "s#{}#{}#".format(*IN_DEFINITIONS[self.args["slip"]])
+
+    def words(self, world: UntidyWorld, before: UntidyLook) -> list[str]:
+        world.note(f"# the editor's script: {self.script()}")
+        world.near.write(f"{OUTSIDE}/edit-{self.number}.sed", self.script().encode())
+        return super().words(world, before)
+
+
+class SpecSlips(Step):
+    command, typed, weight, shapes, changes = "a spec has a slip", "vm apply", 3, {UNTIDY}, {"nics"}
+
+    @classmethod
+    def more(cls, chance: Random, vm: dict, number: int) -> dict:
+        return {"slip": chance.choice(sorted(IN_SPECS)), "words": ["-"]}
+
+    def words(self, world: UntidyWorld, before: UntidyLook) -> list[str]:
+        field, value = IN_SPECS[self.args["slip"]]
+        if isinstance(value, dict):
+            value = [*(world.ctl("vm", "spec", self.vm, quiet=True).data or {}).get("spec", {}).get(field, []), value]
+        self.spec = {field: value}
+        return super().words(world, before)
+
+    def how(self) -> dict:
+        return {"secret": json.dumps({"spec": self.spec})}
+
+    def judge(self, world: UntidyWorld, model: Model, before: UntidyLook, after: UntidyLook) -> None:
+        if not slips_of(after.record(self.vm)):
+            self.wrong("effect", f"the spec has a wrong {self.args['slip']}, and the VM has nothing of it")
+
+
+class WayBack(Step):
+    """A VM with a slip gets the hardware with which it last ran, and keeps its disks."""
+    command, typed, weight, shapes = "an edit is taken back", "vm discard-edit", 8, {UNTIDY}
+    changes = HARDWARE
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        names = sorted(vm["name"] for key, vm in look.vms.items() if slips_of(look.records[key]) or not vm["node"] and chance.random() < 0.2)
+        return {"vm": chance.choice(names)} if names else None
+
+    def effect(self, before: UntidyLook, after: UntidyLook) -> dict:
+        vm = before.vm(self.vm)
+        return {fact: vm[fact] for fact in ("disks", "places")} if vm["state"] in ("stopped", "failed") else {}
+
+    def judge(self, world: UntidyWorld, model: Model, before: UntidyLook, after: UntidyLook) -> None:
+        if slips := set(slips_of(after.record(self.vm))) - {"CPU model"}:  # that is a setting
+            self.wrong("effect", f"the VM still has its {slips}")
+
+    def judge_failure(self, before: UntidyLook) -> None:
+        record = before.record(self.vm)
+        if record and record["last_node"] and set(slips_of(record)) - {"CPU model"} and before.cluster["level"] >= LEVEL \
+                and "has no pending edit" in self.answer.text:
+            self.wrong("effect", "the VM has run before its slip, and there is no way back")
+
+
+class SpecIsSaved(Step):
+    command, typed, weight, shapes = "a spec is saved", "vm spec", 3, {UNTIDY}
+
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        self.answer = world.ctl("vm", "spec", self.vm)
+        if self.answer.status == 0 and before.key(self.vm):
+            world.documents[before.key(self.vm)] = self.answer.data
+
+
+class SavedSpecIsApplied(Step):
+    """It undoes whatever was changed since. The administrator does not mean to lose a disk by that."""
+    command, typed, weight, shapes, is_alone = "a saved spec is applied", "vm apply", 4, {UNTIDY}, True
+    changes = {*HARDWARE, *LIFE, "tags", "notes", "priority", "no_ha", "is_template", "no_balance", "drain", "possible_owners",
+               "preferred_owners", "restart_on_shutdown", "apart", "spread", "together", "near", "schedule", "keep", "stop_timeout_s"}
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        names = sorted(vm["name"] for key, vm in look.vms.items() if key in look.documents)
+        return {"vm": chance.choice(names), "words": ["-"]} if names else None
+
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        self.document = before.documents.get(before.key(self.vm))
+        if self.document:
+            self.document = {**self.document, "name": self.vm, "spec": {**self.document["spec"], "priority": "high"}}
+            super().do(world, before, with_plan)
+        else:
+            self.answer.status = 1
+
+    def how(self) -> dict:
+        return {"secret": json.dumps(self.document)}
+
+    @property
+    def in_parts(self) -> bool:
+        return "not yet in the wanted state" in self.answer.text
+
+    def effect(self, before: UntidyLook, after: UntidyLook) -> dict:
+        return {"priority": "high"}
+
+    def judge(self, world: UntidyWorld, model: Model, before: UntidyLook, after: UntidyLook) -> None:
+        if lost := set(before.vm(self.vm)["disks"]) - set(after.vm(self.vm)["disks"]):
+            self.wrong("effect", f"a stale document has detached {sorted(lost)}")
+
+    def learn(self, model: Model, before: UntidyLook, after: UntidyLook) -> None:
+        """A disk that was removed since comes back empty, and one that was reverted grows again."""
+        key = before.key(self.vm)
+        for disk in self.document["spec"]["disks"] if self.document else []:
+            size = disk["size_mib"] * BLOCKS_IN_MIB - FIRST_BLOCK
+            if disk["target"] in before.vms[key]["disks"]:
+                model.change(key, disk["target"], lambda content, size=size: content + (0,) * (size - len(content)))
+            elif not disk["readonly"]:
+                model.add(key, disk["target"], disk["size_mib"])

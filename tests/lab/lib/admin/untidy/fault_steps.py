@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Steps that begin and end lasting faults. One node at a time has one; stale locks come besides."""
+from random import Random
+
+from ..events import NodeDies, Surroundings
+from ..step import LIFE
+from ..world import NODES, UNTIDY
+from . import faults
+from .look import UntidyLook
+from .places import group_of
+from .world import UntidyWorld
+
+
+def is_whole(look: UntidyLook) -> bool:
+    return len(look.cluster["nodes"]) == len(NODES) and not any(fault.node for fault in look.faults)
+
+
+def busy_node(chance: Random, look: UntidyLook) -> str:
+    return chance.choice(NODES + sorted(vm["node"] for vm in look.vms.values() if vm["node"]))
+
+
+class LibvirtStops(Surroundings):
+    command, weight, shapes = "libvirtd is stopped", 2, {UNTIDY}
+    fault: type[faults.Fault] = faults.LibvirtIsStopped
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        return {"node": busy_node(chance, look)} if is_whole(look) else None
+
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        if is_whole(before):
+            world.cause(self.fault(self.args["node"], self.given))
+
+
+class LibvirtHangs(LibvirtStops):
+    command, weight, fault = "libvirtd hangs", 1, faults.LibvirtHangs
+
+
+class DaemonStops(LibvirtStops):
+    command, fault = "clusterd is stopped", faults.DaemonIsStopped
+
+
+class DiskFails(LibvirtStops):
+    command, weight, fault = "a system disk turns read-only", 1.5, faults.DiskIsReadOnly
+
+
+class DiskHangs(LibvirtStops):
+    command, weight, fault = "a system disk hangs", 1, faults.DiskHangs
+
+
+class MountGoes(LibvirtStops):
+    command, weight, fault = "a mount is missing", 3, faults.MountIsMissing
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        args = super().draw(chance, look, number)
+        return args and {**args, "words": [chance.choice(["second"] * 3 + ["store"])]}
+
+
+class FirewallRejects(LibvirtStops):
+    command, weight, fault = "migration ports are rejected", 4, faults.PortsAreRejected
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        return {"node": chance.choice(NODES)} if is_whole(look) else None
+
+
+def lock(world: UntidyWorld, look: UntidyLook, names: list[str]) -> None:
+    """Locks the first disk of each VM, if that is a file on a volume."""
+    disks = [disk["source"] for record in filter(None, map(look.record, names)) for disk in record["essence"]["disks"]
+             if disk["target"] == "vda" and disk["source"] in look.files]
+    if disks:
+        world.cause(faults.DisksAreLocked("", disks))
+
+
+class LockStays(Surroundings):
+    command, weight, shapes, is_alone = "a disk stays locked", 2, {UNTIDY}, True
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        names = sorted(vm["name"] for key, vm in look.vms.items() if vm["wanted"] == "stopped" and not look.is_locked(key))
+        return {"vm": chance.choice(names)} if names else None
+
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        if before.vm(self.vm) and not before.vm(self.vm)["node"]:
+            lock(world, before, [self.vm])
+
+
+class NodeDiesWithLocks(NodeDies):
+    command, weight, shapes, is_alone = "a node dies, and locks stay", 2, {UNTIDY}, True
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        args = super().draw(chance, look, number)
+        names = args and sorted(vm["name"] for vm in look.vms.values() if vm["node"] == args["node"])
+        return {**args, "words": chance.sample(names, chance.randint(1, len(names)))} if names else None
+
+    def strike(self, world: UntidyWorld, before: UntidyLook) -> None:
+        lock(world, before, [name for name in self.given if (before.vm(name) or {}).get("node") == self.args["node"]])
+        super().strike(world, before)
+
+    def keeps_promises(self, before: UntidyLook, vms: dict) -> None:
+        super().keeps_promises(before, {key: vm for key, vm in vms.items()
+                                        if not any(self.has(before.vms[other]["name"]) for other in group_of(before, key))})
+
+
+class Repair(Surroundings):
+    """It ends the oldest fault. It also joins each turn in which the administrator has repaired one that held up the work."""
+    command, weight, shapes, cluster, is_alone = "a fault is repaired", 45, {UNTIDY}, {"drained"}, True
+
+    @classmethod
+    def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
+        return {} if look.faults else None
+
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        world.repair(before.faults[:1])
+
+    def may_change(self, before: UntidyLook, after: UntidyLook) -> set:
+        """A drain goes on, and a VM that was given up may be tried again."""
+        return {(key, "node") for key, vm in before.vms.items() if vm["node"] in before.cluster["drained"]} | {
+            (key, fact) for key, vm in before.vms.items() if vm["node"] in before.cluster["drained"] and vm["drain"] == "stop"
+            for fact in LIFE}

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The further checks of the untidy lab."""
+from ..cluster_steps import Drain
+from ..finding import Finding
+from ..judge import Judge
+from ..site import LOCAL, Site
+from ..world import NODES
+from .faults import MountIsMissing, NodeIsOff
+from .look import FEATURES
+from .places import places_to_leave_for
+from .reasons import untrue_reasons
+
+
+class UntidyJudge(Judge):
+    def image_is_whole(self, site: Site, key: object, target: str, path: str, form: str, name: str | None) -> None:
+        """Nobody can read the disk of a node that is off."""
+        if not (any(isinstance(fault, NodeIsOff) for fault in self.after.faults) and site.chain(path)[-1].startswith(LOCAL)):
+            super().image_is_whole(site, key, target, path, form, name)
+
+    def answers_are_true(self) -> None:
+        for step in self.steps:
+            if step.at_return == "unknown" and (self.after.vm(step.vm) or {}).get("node") in self.after.mute:
+                step.at_return = None
+        super().answers_are_true()
+
+    def faults_are_told(self) -> None:
+        if self.after.untold:
+            raise Finding("status", "; ".join(self.after.untold))
+
+    def mount_points_stay_empty(self) -> None:
+        for node in NODES:
+            for file in self.world.near.here(MountIsMissing.EMPTY, node).rglob("*"):
+                if file.is_file() and file.stat().st_size and not any(part.startswith(".") for part in file.parts):
+                    raise Finding("data", f"{file.name} was written to the system disk of {node} in place of a volume; {self.said}")
+
+    def memory_fits_its_cpu(self) -> None:
+        """The lab changes only what a node reports, so a guest would not notice. A real one would crash."""
+        for key, vm in self.after.vms.items():
+            if vm["boot"] and vm["node"]:
+                lacks = self.after.lacks[vm["node"]]
+                given = set(FEATURES) & set((self.after.records[key]["needs"] or {}).get("cpu_features", "").split())
+                if lost := self.world.features.setdefault(f"{key} {vm['boot']}", given - lacks) & lacks:
+                    raise Finding("cpu", f"{vm['name']} has booted with {sorted(lost)}, and goes on without on {vm['node']}; {self.said}",
+                                  vm["name"])
+
+    def what_could_leave_has_left(self) -> None:
+        step = self.steps[0]
+        if len(self.steps) > 1 or not isinstance(step, Drain) or step.has("--deadline") or self.after.cluster["halted"]:
+            return
+        for key, vm in self.after.vms.items():
+            if vm["node"] == step.given[0] in self.after.cluster["drained"] and (places := places_to_leave_for(self.after, key)):
+                raise Finding("stuck", f"{vm['name']} stays on {vm['node']}, and could go to {' or '.join(places)}; {self.said}")
+
+    def reasons_are_true(self) -> None:
+        step = self.steps[0]
+        for answer in (step.plan, step.answer) if len(self.steps) == 1 and not step.is_fault else ():
+            for reason in untrue_reasons(answer.text, step, [self.before, self.after]) if answer and answer.status else ():
+                raise Finding("reason", f"'{reason}' is not true; {answer}")
+
+    CHECKS = [*Judge.CHECKS, faults_are_told, mount_points_stay_empty, memory_fits_its_cpu, what_could_leave_has_left, reasons_are_true]
