@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/definition_trial.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include <libvirt/libvirt.h>
@@ -111,6 +112,15 @@ static bool qemu_objects(const struct hardware *definition, const char *line, st
 	return false;
 }
 
+/* libvirt reports a missing emulator with the code that a lost connection has, too. */
+static bool driver_lacks_file(void)
+{
+	const virError *error = virGetLastError();
+
+	return error && error->domain == VIR_FROM_QEMU && error->code == VIR_ERR_SYSTEM_ERROR &&
+	       error->int1 == ENOENT;
+}
+
 Wire__AgentReply__Code trial_run(const Wire__Trial *request, struct buf *why)
 {
 	_cleanup_(domain_edit_freep) struct hardware *definition = NULL;
@@ -133,6 +143,8 @@ Wire__AgentReply__Code trial_run(const Wire__Trial *request, struct buf *why)
 	/* Only QEMU's driver builds command lines. */
 	if (!line && (!conn || connection_error_code() != VIR_ERR_NO_SUPPORT)) {
 		buf_append_str(why, connection_error());
+		if (driver_lacks_file())
+			return ANSWER(ABSENT);
 		return conn && !connection_error_is_loss() ? ANSWER(UNFIT) : ANSWER(FAILED);
 	}
 	if (line && qemu_objects(definition, line, why))

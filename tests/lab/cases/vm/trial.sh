@@ -44,6 +44,7 @@ done <<-'END'
 	s/<model type=.e1000.\/>/&<link state="off"\/>/|off
 	s/<vcpu/& cpuset="4000"/|pinned to CPU 4000
 	s/<clock/<numatune><memory nodeset="63"\/><\/numatune>&/|bound to NUMA node 63
+	s/qemu-system-x86_64/qemu-system-x86-64/|qemu-system-x86-64: No such file
 	s/<graphics/<vsock model="virtoi"\/>&/|virtoi
 END
 refused 1 "could not start on n1" edit 's/e1000/e1001/' --plan
