@@ -889,6 +889,34 @@ static bool has_room_for_more(const struct state *state, const struct loads *loa
 	return false;
 }
 
+static bool has_disk_from(const Wire__Essence *essence, const char *source)
+{
+	for (size_t i = 0; essence && i < essence->n_disks; i++)
+		if (strcmp(essence->disks[i]->source, source) == 0)
+			return true;
+	return false;
+}
+
+/* A guest keeps its open images when its node loses their volume, but can open no further one. */
+static const char *volume_of_new_disk_missing(const struct state *state, const Wire__Vm *vm,
+					      const Wire__Essence *next,
+					      const Wire__NodeFacts *facts, char *room, size_t size)
+{
+	const Wire__Vm no_layers = WIRE__VM__INIT;
+
+	for (size_t i = 0; i < next->n_disks; i++) {
+		Wire__Essence only = WIRE__ESSENCE__INIT;
+
+		only.disks = &next->disks[i];
+		only.n_disks = 1;
+		if (!has_disk_from(vm->essence, next->disks[i]->source) &&
+		    !has_disk_from(vm->live, next->disks[i]->source) &&
+		    missing_volume(state, &no_layers, &only, facts, room, size))
+			return room;
+	}
+	return NULL;
+}
+
 /* Things that the VM lacked before, and runs without, are nothing against a change. */
 static const char *newly_missing(const struct state *state, const Wire__Vm *vm,
 				 const Wire__Essence *next, const Wire__NodeFacts *facts,
@@ -899,7 +927,9 @@ static const char *newly_missing(const struct state *state, const Wire__Vm *vm,
 
 	if (lacks && vm->essence)
 		lacked = missing_requirement(state, vm, vm->essence, facts, before, sizeof(before));
-	return lacks && lacked && strcmp(lacks, lacked) == 0 ? NULL : lacks;
+	if (lacks && lacked && strcmp(lacks, lacked) == 0)
+		return volume_of_new_disk_missing(state, vm, next, facts, room, size);
+	return lacks;
 }
 
 bool place_changes(const struct state *state, const struct loads *loads, uint64_t ready,

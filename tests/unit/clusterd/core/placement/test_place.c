@@ -726,6 +726,26 @@ static void test_change_without_image(void)
 	state_free(state);
 }
 
+/* A guest runs on when its node loses a volume, but it can get no other image from there. */
+static void test_change_without_volume(void)
+{
+	struct state *state = state_without_overhead();
+	Wire__Volume volume = WIRE__VOLUME__INIT;
+	char why[1000] = "";
+
+	volume.id = 5;
+	volume.name = (char *)"vms";
+	volume.driver = (char *)"dir";
+	volume.target = (char *)"/vms";
+	put(state, WIRE__TABLE__TABLE_VOLUME, volume.id, &volume.base);
+	put_node(state, 1);
+	CU_ASSERT(can_change(state, "/vms/a", "/vms/a", why, sizeof(why)));
+	CU_ASSERT_FALSE(can_change(state, "/vms/a", "/vms/b", why, sizeof(why)));
+	CU_ASSERT_STRING_EQUAL(said_words(why),
+			       "n1, where vm10 runs, does not reach volume vms (/vms)");
+	state_free(state);
+}
+
 /* Why there is no place names what is so, whether it starts or leaves its node. */
 static void test_why(void)
 {
@@ -757,7 +777,7 @@ static void test_why(void)
 
 UNIT_MAIN("clusterd/core/placement/place", { "why", test_why }, { "touched", test_touched },
 	  { "change_without_image", test_change_without_image }, { "huge_pages", test_huge_pages },
-	  { "vcpus", test_vcpus },
+	  { "vcpus", test_vcpus }, { "change_without_volume", test_change_without_volume },
 	  { "resident", test_resident }, { "busy", test_busy },
 	  { "spread", test_spread },
 	  { "not_all_to_one", test_not_all_to_one }, { "edited", test_edited },
