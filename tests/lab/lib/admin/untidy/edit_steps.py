@@ -63,7 +63,8 @@ class WayBack(Step):
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
-        names = sorted(vm["name"] for key, vm in look.vms.items() if slips_of(look.records[key]) or not vm["node"] and chance.random() < 0.2)
+        names = sorted(vm["name"] for key, vm in look.vms.items()
+                       if slips_of(look.records[key]) or not vm["node"] and chance.random() < 0.2)
         return {"vm": chance.choice(names)} if names else None
 
     def effect(self, before: UntidyLook, after: UntidyLook) -> dict:

@@ -45,7 +45,7 @@ class UntidyLook(Look):
         """A guest on a node that cannot tell of it is held to the last word about it."""
         if record["phase"] == "run" and record["owner_name"] in self.mute:
             if record["state"] == "unknown":
-                record["state"] = "running" if record["seen"] == "active" else record["seen"]
+                record["state"] = "running" if record["seen"] == "active" else "paused"
             if record["seen_reason"] == "unresponsive":
                 record["seen_reason"] = ""
             self.vms[record["uuid"]] = facts_of(self.sites[record["uuid"]], record)

@@ -28,8 +28,17 @@ def lacks_volume(look: UntidyLook, _: Step, node: str, volume: str) -> bool:
 
 def is_no_owner(look: UntidyLook, step: Step, node: str) -> bool:
     """The sentence may be about any VM of a group, or about what the command would have set."""
-    return step.command == "vm set" or any(vm["possible_owners"] and int(node[1:]) not in vm["possible_owners"] for vm in look.vms.values()) \
-        or step.command == "vm backup restore"
+    return step.command in ("vm set", "vm backup restore") or step.typed == "vm apply" or any(
+        vm["possible_owners"] and int(node[1:]) not in vm["possible_owners"] for vm in look.vms.values())
+
+
+def lacks_bridge(look: UntidyLook, _: Step, node: str, bridge: str) -> bool:
+    return bridge != BRIDGE and (bridge != OTHER_BRIDGE or look.troubles["bridge"])
+
+
+def has_no_backup(look: UntidyLook, _: Step, name: str) -> bool:
+    """The points of a renamed VM go by its new name."""
+    return all(point["vm"] != name for key, points in look.points.items() if key not in look.vms for point in points.values())
 
 
 def was_on_no_volume(look: UntidyLook, step: Step, _: str) -> bool:
@@ -43,7 +52,7 @@ REASONS: list[tuple[str, Callable[..., object]]] = [
     (OF_NODE + "has no working libvirt", lambda look, _, node: node in look.mute),
     (OF_NODE + "has a system disk that hangs", lambda look, _, node: has_fault(look, node, DiskHangs)),
     (OF_NODE + r"(?:cannot access|does not reach) volume (\w+)", lacks_volume),
-    (OF_NODE + r"has no bridge '(\w+)'", lambda look, _, node, bridge: bridge != BRIDGE and (bridge != OTHER_BRIDGE or look.troubles["bridge"])),
+    (OF_NODE + r"has no bridge '(\w+)'", lacks_bridge),
     (OF_NODE + "is not among (?:its|the VM's) owners", is_no_owner),
     (OF_NODE + r"(?:does not host|does not have) (\w+) \(together", lambda look, _, node, name: node_of(look, name) != node),
     (OF_NODE + r"(?:hosts|has) (\w+)(?: \(apart|, from which|, which uses the same)",
@@ -55,8 +64,7 @@ REASONS: list[tuple[str, Callable[..., object]]] = [
     (r"is in use by another process", lambda look, _: has_fault(look, "", DisksAreLocked)),
     (r"there is no VM '(\w+)'", lambda look, _, name: not look.vm(name)),
     (r"(\w+) is not running(?:, so it cannot|: start it)", lambda look, _, name: not look.vm(name) or look.vm(name)["state"] != "running"),
-    (r"there is no backup of '(\w+)'",
-     lambda look, _, name: all(point["vm"] != name for key, points in look.points.items() for point in points.values() if key not in look.vms)),
+    (r"there is no backup of '(\w+)'", has_no_backup),
     (r"(\w+) was not on a volume of this cluster", was_on_no_volume),
     (r"No space left|the backup store has no free space", lambda look, _: look.troubles["full"]),
 ]

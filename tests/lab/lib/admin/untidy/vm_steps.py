@@ -78,14 +78,16 @@ class FromSpec(Guestless):
     @classmethod
     def hardware(cls, chance: Random) -> dict:
         return {"spec": {"vcpus": chance.choice([1, 2]), "tpm": chance.random() < 0.5, "nics": maybe(chance, 0.5, {"bridge": BRIDGE}),
-                         "disks": [{"volume": chance.choice(["shared", "second"]), "size_mib": DISK_MIB} for _ in range(chance.randint(1, 2))],
+                         "disks": [{"volume": chance.choice(["shared", "second"]), "size_mib": DISK_MIB}
+                                   for _ in range(chance.randint(1, 2))],
                          "rules": {"together": maybe(chance, 0.3, "t")}}}
 
     def words(self, world: UntidyWorld, before: UntidyLook) -> list[str]:
         return [self.args["new"], "-"]
 
     def how(self) -> dict:
-        return {"secret": json.dumps({"spec": {**self.args["spec"], "firmware": self.args["firmware"], "memory_mib": 64, "stop_timeout_s": 1}})}
+        spec = {**self.args["spec"], "firmware": self.args["firmware"], "memory_mib": 64, "stop_timeout_s": 1}
+        return {"secret": json.dumps({"spec": spec})}
 
 
 class FromForeignFile(Guestless):
@@ -94,7 +96,8 @@ class FromForeignFile(Guestless):
     @classmethod
     def hardware(cls, chance: Random) -> dict:
         return {"form": chance.choice(["vmx", "vmx", "vmdk", "vhdx", "vdi"]),
-                "words": ["--volume", chance.choice(["shared", "second"]), "--network", BRIDGE, "--bus", "virtio", "--set", "stop_timeout=1s"]}
+                "words": ["--volume", chance.choice(["shared", "second"]), "--network", BRIDGE, "--bus", "virtio",
+                          "--set", "stop_timeout=1s"]}
 
     def words(self, world: UntidyWorld, before: UntidyLook) -> list[str]:
         site, name, firmware = world.near, self.args["new"], self.args["firmware"]

@@ -101,7 +101,8 @@ class UntidyWorld(World):
     def plant_cpu(self, node: str, lacks: list[str]) -> None:
         """From its next boot on, the node reports the machine's CPU without these features, as after plant of planted_cpu.sh."""
         told = self.near.execute(node, "virsh", "domcapabilities", "--virttype", "qemu").stdout
-        model = re.sub(rf"<feature [^>]*name='({'|'.join(lacks)})'/>", "", re.search("<mode name='host-model'.*?(?=</mode>)", told, re.S)[0])
+        model = re.search("<mode name='host-model'.*?(?=</mode>)", told, re.S)[0]
+        model = re.sub(rf"<feature [^>]*name='({'|'.join(lacks)})'/>", "", model)
         disabled = "".join(f"<feature policy='disable' name='{feature}'/>\n" for feature in lacks)
         self.note(f"# after its next boot, the CPU of {node} lacks {' and '.join(lacks) or 'nothing'}")
         (self.lab.dir / "nodes" / node / "etc/lab/cpu.xml").write_text(f"{model}{disabled}</mode>\n")
