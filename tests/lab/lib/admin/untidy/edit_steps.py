@@ -128,6 +128,8 @@ class SavedSpecIsApplied(Step):
         """A disk that was removed since comes back empty, and one that was reverted grows again."""
         key = before.key(self.vm)
         for disk in self.document["spec"]["disks"] if self.document else []:
+            if not disk["size_mib"]:
+                continue  # it is on another node's own disk
             size = disk["size_mib"] * BLOCKS_IN_MIB - FIRST_BLOCK
             if disk["target"] in before.vms[key]["disks"]:
                 model.change(key, disk["target"], lambda content, size=size: content + (0,) * (size - len(content)))

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Steps that begin and end lasting faults. One node at a time has one; stale locks come besides."""
+import time
 from random import Random
 
 from ..events import NodeDies, Surroundings
-from ..step import LIFE
+from ..step import LIFE, maybe
 from ..world import NODES, UNTIDY
 from . import faults
 from .look import UntidyLook
@@ -62,7 +63,7 @@ class FirewallRejects(LibvirtStops):
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
-        return {"node": chance.choice(NODES)} if is_whole(look) else None
+        return {"node": chance.choice(NODES), "words": maybe(chance, 0.5, "drop")} if is_whole(look) else None
 
 
 def lock(world: UntidyWorld, look: UntidyLook, names: list[str]) -> None:
@@ -87,17 +88,22 @@ class LockStays(Surroundings):
 
 
 class NodeDiesWithLocks(NodeDies):
+    """The administrator may come only after the cluster has made several attempts."""
     command, weight, shapes, is_alone = "a node dies, and locks stay", 2, {UNTIDY}, True
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
         args = super().draw(chance, look, number)
         names = args and sorted(vm["name"] for vm in look.vms.values() if vm["node"] == args["node"])
-        return {**args, "words": chance.sample(names, chance.randint(1, len(names)))} if names else None
+        if not names:
+            return None
+        return {**args, "words": chance.sample(names, chance.randint(1, len(names))), "seconds": chance.choice([0, 20, 20])}
 
     def strike(self, world: UntidyWorld, before: UntidyLook) -> None:
         lock(world, before, [name for name in self.given if (before.vm(name) or {}).get("node") == self.args["node"]])
         super().strike(world, before)
+        world.note(f"sleep {self.args['seconds']}")
+        time.sleep(self.args["seconds"])
 
     def keeps_promises(self, before: UntidyLook, vms: dict) -> None:
         super().keeps_promises(before, {key: vm for key, vm in vms.items()

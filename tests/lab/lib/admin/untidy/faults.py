@@ -87,9 +87,12 @@ class LibvirtHangs(Fault):
 
 
 class PortsAreRejected(Fault):
+    """With what = ["drop"] the firewall does not answer, so that each attempt takes some seconds."""
+
     def begin(self, world: "UntidyWorld") -> None:
+        verdict = "drop" if "drop" in self.what else "reject with tcp reset"
         self.shell(world, "nft 'add table inet untidy; add chain inet untidy in { type filter hook input priority 0; }; "
-                          "add rule inet untidy in tcp dport 49152-49215 tcp flags syn reject with tcp reset'")
+                          f"add rule inet untidy in tcp dport 49152-49215 tcp flags syn {verdict}'")
 
     def end(self, world: "UntidyWorld") -> None:
         self.shell(world, "nft delete table inet untidy")

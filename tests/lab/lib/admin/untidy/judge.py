@@ -19,6 +19,8 @@ class UntidyJudge(Judge):
 
     def answers_are_true(self) -> None:
         for step in self.steps:
+            if len(self.steps) > 1:
+                step.plan = None  # the balancer or a repair has come between the plan and the command
             if step.at_return == "unknown" and (self.after.vm(step.vm) or {}).get("node") in self.after.mute:
                 step.at_return = None
         super().answers_are_true()

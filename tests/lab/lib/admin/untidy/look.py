@@ -41,6 +41,10 @@ class UntidyLook(Look):
             self.at_start(key)
         self.at_cpus()
 
+    def waits_long(self, record: dict) -> bool:
+        """While a fault lasts, the administrator goes on between the attempts to start a VM."""
+        return bool(self.faults) and (record["retry"] or {}).get("in_ms", 0) > 6000 or super().waits_long(record)
+
     def at_record(self, record: dict, name: str, halt: object) -> None:
         """A guest on a node that cannot tell of it is held to the last word about it."""
         if record["phase"] == "run" and record["owner_name"] in self.mute:

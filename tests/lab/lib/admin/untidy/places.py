@@ -3,6 +3,7 @@
 from typing import TYPE_CHECKING
 
 from ..site import OTHER_BRIDGE
+from ..world import SETTINGS
 from .faults import PortsAreRejected
 from .slips import slips_of
 
@@ -50,10 +51,18 @@ def places_for(look: "UntidyLook", group: list[str], is_moving: bool) -> list[st
     return [node["name"] for node in look.nodes if all(takes(look, node, key, is_moving) for key in group)]
 
 
+def awaits_untried_node(look: "UntidyLook", key: str) -> bool:
+    """doc/troubleshooting.md says that a VM without further tries waits for a node that was not tried, and cannot take it now."""
+    record = look.records[key]
+    return record["tries"] >= int(SETTINGS["restart.tries_total"]) and any(
+        not record["tried_nodes"] >> node["id"] - 1 & 1 and node["id"] in (record["possible_owners"] or [node["id"]])
+        and not takes(look, node, key, False) for node in look.nodes)
+
+
 def places_to_start(look: "UntidyLook", key: str) -> list[str]:
     group = group_of(look, key)
     taken = {look.vms[other]["node"] for other in group} - {""}
-    if any(look.vms[other]["state"] in ("saved", "failed") for other in group):
+    if any(look.vms[other]["state"] in ("saved", "failed") or awaits_untried_node(look, other) for other in group):
         return []
     return [node for node in places_for(look, group, False) if taken <= {node}]
 

@@ -45,6 +45,8 @@ class UntidySite(Site):
             self.lab.run("service", node, "stop", "clusterd")
         self.mount_system_disk(node)
         self.execute(node, "sh", "-ec", HIDE_KVM).check_returncode()
+        # A connection to a port that is dropped then fails after 7 s, and not after two minutes.
+        self.execute(node, "sysctl", "-qw", "net.ipv4.tcp_syn_retries=2").check_returncode()
         self.lab.run("service", node, "restart", "libvirtd")
         self.lab.run("service", node, "start", "watchdog")
         if is_first:
