@@ -14,7 +14,8 @@ if TYPE_CHECKING:
 def is_ordinary(look: "UntidyLook", key: str) -> bool:
     """Whether all nodes have what it needs."""
     vm, record, files = look.vms[key], look.records[key], look.files_of(key)
-    return not (vm["no_ha"] or vm["unmanaged"] or vm["is_template"] or vm["stalled"] or slips_of(record) or look.is_locked(key)
+    return not (vm["no_ha"] or vm["unmanaged"] or vm["is_template"] or vm["stalled"] or vm["vlans"] or slips_of(record)
+                or look.is_locked(key)
                 or any(look.sites[key].volume_of(file) == "local" or file.endswith(".vmdk") for file in files)
                 or files & {*look.troubles["missing"], *look.damaged} or look.troubles["full"]
                 or look.troubles["bridge"] and (vm["nics"] and OTHER_BRIDGE in record["xml"] or record["pending_restart"])
