@@ -5,6 +5,7 @@
 
 #include "clusterd/core/vm/location_check.h"
 #include "messages/cluster.h"
+#include "messages/half_dead.h"
 #include "messages/vm.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
@@ -179,7 +180,7 @@ static void test_agent_down(void)
 	world_settle(world, LONG_MS);
 	TRACE_EXPECT(world, "n3: a started by hand\n");
 	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "node=n3", "more="));
-	CU_ASSERT(world_waits_for(world, "a", MSG_NODE_VM_AGENT_RESTARTS));
+	CU_ASSERT(world_waits_for(world, "a", MSG_HALF_NO_AGENT));
 	CU_ASSERT_EQUAL(last_op(world)->outcome, WIRE__OPERATION__OUTCOME__FAILED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(last_op(world)->text, "waits until n3"));
 	/* Asked for again: it is reported again, and nothing starts. */
