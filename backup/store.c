@@ -161,11 +161,8 @@ char *backup_names_text(const struct argv *names)
 int backup_store_check_mounted(const char *store, struct buf *why)
 {
 	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, store);
-	_cleanup_(freep) char *above = mem_printf("%s/..", store);
-	struct stat own, outer;
 
-	if (stat(store, &own) < 0 || stat(above, &outer) < 0 || own.st_dev != outer.st_dev ||
-	    access(mark, F_OK) == 0 || errno != ENOENT)
+	if (!volume_mark_store_is_unmounted(store))
 		return 0;
 	return backup_fail(why, -ENOENT,
 			   "nothing is mounted at %s on this node: mount the backup store or, if "

@@ -5,9 +5,8 @@
 
 #include "backup/point.h"
 #include "base/argv.h"
+#include "file/volume_mark.h"
 
-/* A file in a store that is no mount point. The directory below a missing mount lacks it. */
-#define BACKUP_STORE_MARK ".clusterd-store"
 /* The names of points in the making begin so: this site's, and those that a peer sends. */
 #define BACKUP_DRAFT ".draft-"
 #define BACKUP_ARRIVING ".arriving"

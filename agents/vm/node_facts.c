@@ -315,7 +315,7 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 	struct volume_job *look = (struct volume_job *)job;
 	struct statvfs fs;
 	struct stat st;
-	bool there, is_written, is_unmarked, news;
+	bool there, is_written, is_unmarked, is_unmounted, news;
 	char proven[VOLUME_MARK_SIZE];
 	struct vm_mark mark;
 	uint32_t probe_node;
@@ -324,12 +324,14 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 	pthread_mutex_lock(&look->agent->lock);
 	look->volume->asked_ms = clock_ms();
 	probe_node = look->volume->probe_node;
+	is_unmounted = look->volume->is_store;
 	mark = look->volume->mark;
 	memcpy(proven, look->volume->proven, sizeof(proven));
 	pthread_mutex_unlock(&look->agent->lock);
 	there = stat(look->volume->path, &st) == 0 && S_ISDIR(st.st_mode) &&
 		access(look->volume->path, W_OK) == 0;
 	is_unmarked = there && is_mark_missing(look->volume->path, &mark);
+	is_unmounted = is_unmounted && there && volume_mark_store_is_unmounted(look->volume->path);
 	prove_mark(look->volume->path, there ? &mark : NULL, proven);
 	if (!there || is_unmarked || statvfs(look->volume->path, &fs) < 0)
 		fs = (struct statvfs){ 0 };
@@ -337,10 +339,12 @@ static void run_volume(struct job *job, struct libvirt_connection *link)
 		     write_probe_passes(look->volume->path, probe_node);
 	pthread_mutex_lock(&look->agent->lock);
 	news = is_unmarked != look->volume->is_unmarked ||
+	       is_unmounted != look->volume->is_unmounted ||
 	       strcmp(proven, look->volume->proven) != 0 ||
 	       strcmp(mark.text, look->volume->mark.text) != 0 ||
 	       mark.provers != look->volume->mark.provers;
 	look->volume->is_unmarked = is_unmarked;
+	look->volume->is_unmounted = is_unmounted;
 	memcpy(look->volume->proven, proven, sizeof(proven));
 	look->volume->is_written = is_written;
 	look->volume->asked_ms = 0;
@@ -435,6 +439,8 @@ static void tell_volume_state(const struct vm_volume *volume, uint64_t now_ms,
 
 		facts_add_name(&facts->proven_marks, &facts->n_proven_marks, told);
 	}
+	if (is_there && volume->is_unmounted)
+		facts_add_name(&facts->unmarked_volumes, &facts->n_unmarked_volumes, volume->name);
 	if (is_there && volume->is_unmarked)
 		facts_add_name(&facts->unmarked_volumes, &facts->n_unmarked_volumes, volume->name);
 	else if (is_there)
@@ -532,6 +538,7 @@ void vm_facts_watch(struct agent *agent, const Wire__Watch *watch)
 		free(volumes[i]->name);
 		volumes[i]->name = mem_strdup(watch->volumes[i]->name);
 		volumes[i]->probe_node = watch->volumes[i]->fence_on_loss ? watch->node : 0;
+		volumes[i]->is_store = watch->volumes[i]->for_backups;
 		volumes[i]->mark = watched_mark(watch, watch->volumes[i]);
 	}
 	for (size_t i = 0; i < agent->facts->volumes_n; i++) {

@@ -155,6 +155,8 @@ struct vm_volume {
 	bool looking, looked; /* at this moment; ever */
 	uint64_t asked_ms; /* when the present look began; 0: none has */
 	uint32_t probe_node; /* this node, if it is to prove that it writes there; else 0 */
+	bool is_store;       /* of backups, whose jobs make their own check of the mount */
+	bool is_unmounted;   /* such a store would fail that check */
 	bool is_written;
 	struct vm_mark {
 		char text[VOLUME_MARK_SIZE]; /* "": the volume is known by its path alone */

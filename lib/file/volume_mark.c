@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -96,4 +97,14 @@ bool volume_mark_prove(const char *volume, const char *proof, uint32_t node, uin
 		return false;
 	count_proofs(volume, prefix, true);
 	return true;
+}
+
+bool volume_mark_store_is_unmounted(const char *store)
+{
+	_cleanup_(freep) char *mark = mem_printf("%s/" BACKUP_STORE_MARK, store);
+	_cleanup_(freep) char *above = mem_printf("%s/..", store);
+	struct stat own, outer;
+
+	return stat(store, &own) == 0 && stat(above, &outer) == 0 && own.st_dev == outer.st_dev &&
+	       access(mark, F_OK) < 0 && errno == ENOENT;
 }

@@ -16,6 +16,11 @@ enum { VOLUME_MARK_SIZE = 16 + 1 };
 /* Returns 0 if the directory has the mark, -ENOENT if it has not, and else the error. */
 int volume_mark_find(const char *volume, const char *mark);
 
+/* A file in a backup store that is no mount point. The directory below a missing mount lacks it. */
+#define BACKUP_STORE_MARK ".clusterd-store"
+/* Whether the directory of a backup store is neither a mount point, nor has that file. */
+bool volume_mark_store_is_unmounted(const char *store);
+
 /* Makes up a mark that no other directory has, and writes it durably. */
 int volume_mark_create(const char *volume, char ret_mark[VOLUME_MARK_SIZE]);
 /* Removes a mark that the cluster has not accepted. */

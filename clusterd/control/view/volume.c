@@ -14,6 +14,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "csv/faults.h"
+#include "messages/surroundings.h"
 #include "messages/volume.h"
 #include "wire/json.h"
 
@@ -256,6 +257,9 @@ static json_t *view_volume_mark_problem(const struct view *view)
 		buf_printf(&text, MSG_MARK_NEEDS_LEVEL, volume->name, volume->target);
 	else if (mark_is_awaited(volume))
 		buf_printf(&text, MSG_MARK_UNPROVEN, volume->name, volume->target, volume->name);
+	else if (nodes.len && volume->for_backups)
+		buf_printf(&text, MSG_STORE_UNMOUNTED, volume->name, volume->target,
+			   buf_str(&nodes));
 	else if (nodes.len && json_array_size(there))
 		buf_printf(&text, MSG_MARK_MISSING_HERE, volume->name, buf_str(&nodes),
 			   volume->target);
@@ -350,7 +354,7 @@ static const struct view_field volume_fields[] = {
 	{ "missing_on", TEXTS, "names of the nodes that can run VMs but do not report its "
 	  "directory; briefly normal for a new volume",
 	  view_volume_missing },
-	{ "unmarked_on", TEXTS, "those of `missing_on` that have the directory, but not its mark",
+	{ "unmarked_on", TEXTS, "the nodes that have the directory, but not its mark",
 	  view_volume_unmarked },
 	{ "mark", TEXT, "for `dir`: the end of the name of its file `.clusterd-volume-MARK`" },
 	{ "mark_state", TEXT,

@@ -57,6 +57,8 @@ limit_s=200 until_true "the backup is over" is_tidy $name
 equal "its outcome" failed "$(last_backup)"
 has "its reason" 'nothing is mounted at /var/vault' "$(vm_of $name 'd["backup"]["problem"]')"
 equal "files on the disk of n2" "" "$(lab exec n2 find /var/vault -type f -size +0)"
+names_store() { { ctl status || true; } | tee /dev/stderr | grep 'backup store vault is not mounted at /var/vault on .*n2' >/dev/null; }
+until_true "status names the store" names_store
 mount_store
 has_store() { [[ $(ctl volume show vault --json | field 'len(d["missing_on"])') == 0 ]]; }
 until_true "all nodes have the store" has_store
