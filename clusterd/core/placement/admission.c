@@ -20,6 +20,7 @@
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/objections.h"
 #include "messages/judge.h"
 #include "messages/outside.h"
@@ -339,6 +340,20 @@ static void say_node(const struct state *state, struct projected_usage *after, c
 	buf_printf(text, " (%" PRId64 " %% full with it)", fullness * 100 >> 20);
 }
 
+/* A new VM starts only when each node has looked for it. */
+static void say_unlooked(const struct state *state, const Wire__Vm *vm, struct buf *text)
+{
+	for (uint64_t left = location_check_missing(state, vm); left; left &= left - 1) {
+		const Wire__Node *node = state_node(state, (uint32_t)__builtin_ctzll(left) + 1);
+
+		if (node && location_check_is_blind(node)) {
+			add_part(text, "but first %s must check whether the VM is running there, "
+				 "and it cannot do that at present", node->name);
+			return;
+		}
+	}
+}
+
 /* The state is as it will be. */
 static uint32_t say_place(const struct state *state, const struct loads *loads, uint64_t ready,
 			  struct projected_usage *after, const Wire__Vm *vm, struct buf *text)
@@ -348,6 +363,7 @@ static uint32_t say_place(const struct state *state, const struct loads *loads, 
 
 	if (node && node != vm->owner) {
 		say_node(state, after, vm, node, text);
+		say_unlooked(state, vm, text);
 	} else if (!node && !place_one(state, loads, ready, vm, 0, why, sizeof(why))) {
 		add_part(text, "%s; it would wait until one can", why);
 	} else if (!node) {

@@ -115,6 +115,12 @@ static bool no_libvirt(const Wire__Node *node)
 	return node->state == WIRE__NODE__STATE__UP && node->facts && !node->facts->agent_ok;
 }
 
+bool location_check_is_blind(const Wire__Node *node)
+{
+	return no_libvirt(node) || node->state == WIRE__NODE__STATE__DAEMON_DOWN ||
+	       node->state == WIRE__NODE__STATE__LEFT;
+}
+
 /* For a node that is on record as off. */
 static const char *why_not_off(const struct state *state, struct membership_view membership,
 			       const Wire__Node *node)

@@ -70,6 +70,9 @@ bool location_check_awaited(const Wire__Vm *vm);
  * it is sought. */
 bool location_check_due(const Wire__Vm *vm, uint32_t node);
 
+/* Can this node not look until somebody mends it? One that is away may be proven off instead. */
+bool location_check_is_blind(const Wire__Node *node);
+
 /* Which nodes are missing and why, and what to do, as one clean line for Vm.detail. */
 void location_check_why(const struct state *state, struct membership_view membership,
 			const Wire__Vm *vm, char *ret_why, size_t size);

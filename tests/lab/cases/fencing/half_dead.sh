@@ -49,6 +49,7 @@ until_true "the VM is not protected" unprotected_for "n2 cannot reach its libvir
 equal "its state" running "$(state $name)"
 has "the doubt" "restart libvirtd on n2" "$(vm_of $name 'd["doubt"]')"
 has "the list" 'running\?' "$(ctl vm list)"
+has "the plan of a new VM" "but first n2 must check" "$(lab guest new | ctl vm add - --plan 2>&1)"
 lab service n2 start libvirtd
 until_true "it is protected again" is_protected
 equal "the doubt" "" "$(vm_of $name 'd["doubt"]')"
