@@ -58,7 +58,10 @@ await steps({
     const second = await serve("n2");
     // Without a browser, that session would end before it is needed.
     await open(second);
-    ctl("node", "set", "n2", `web=${second.url}`);
+    // The browser leaves by the watched record, which comes later than a node's own view. The list shows that record.
+    ctl("node", "set", "n2", `web=${second.url}`, "placement=no");
+    await ui.go("nodes");
+    await ui.sees("drained");
     await ui.go("nodes/n2");
     await ui.sees(second.url, ui.body.locator("dl"));
     lab(["kill", "n1"]);

@@ -16,3 +16,4 @@ lab start n1
 until_true "n1 has a quorum" open_on n1
 lab start n3
 until_true "all are up" all_up
+done_ ctl node resume n2
