@@ -491,9 +491,11 @@ class Proof:
             expect(a.reply(request), "cancelled", "running")
         expect(guest.ask(a, 12000, migrate=slow), "timeout", "running")
         for end in ("kill", "cut"):
-            mark = b.mark()
+            mark, source = b.mark(), a.mark()
             request = guest.send(a, migrate=slow)
             b.news(guest.uuid, "incoming", mark)
+            # Before the source has connected, the destination would only be unreached.
+            a.wait(lambda f: f["body"].get("progress", {}).get("done"), source)
             begun = boot_s()
             if end == "cut":
                 self.lab.command("cut", "n2")
