@@ -92,8 +92,12 @@ static bool restarts_elsewhere(const struct state *state, const struct loads *lo
 	for (size_t i = 0; i < n; i++)
 		if (fates[i].vm == vm)
 			return fates[i].to;
-	/* A migration that cannot end any more has kept a place for it on its destination. */
-	return projected_counts(vm) && (vm->queued || vm->phase == WIRE__VM__PHASE__COPYING);
+	/*
+	 * A migration that cannot end any more has kept a place for it on its destination. A
+	 * post-copy goes on without the daemon, and needs both nodes.
+	 */
+	return projected_counts(vm) &&
+	       (vm->queued || (vm->phase == WIRE__VM__PHASE__COPYING && !vm->by_postcopy));
 }
 
 static const Wire__Vm *vm_without_place(const struct state *state, const struct loads *loads,
