@@ -85,7 +85,8 @@ truncate -s 1M "$shared/old/base.raw"
 qemu-img create -q -f qcow2 -b base.raw -F raw "$shared/old/top.qcow2"
 equal "the ISO" owner "$(ctl image list --json | field 'd[0]["used_by"][0]')"
 equal "an orphan" true "$(users old/base.raw)"
-refused 1 'is built on .*: delete shared:.* first' ctl image remove shared:old/base.raw --yes
+refused 1 'shared:old/top.qcow2 is built on [^ ]*/old/base.raw: delete shared:old/top.qcow2 first' \
+	ctl image remove shared:old/base.raw --yes
 ln -s old "$shared/link"
 done_ ctl vm disk add $name shared:link/top.qcow2
 equal "a backing file behind a link" owner "$(users old/base.raw)"

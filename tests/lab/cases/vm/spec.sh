@@ -91,6 +91,7 @@ has "the answer" 'Warning: .*may undo later changes' "$(saved 2>&1)"
 
 note "data is deleted only on request"
 has "the answer" 'is kept: .*vdd' "$(apply '"disks": [{"target": "vda"}, {"target": "vdb"}]' 2>&1)"
+has "the plan of the older document" 'Warning: /[^ ]*vdd[^ ]* is a new, empty disk' "$(saved --plan 2>&1)"
 done_ apply '"disks": [{"target": "vda"}], "nics": [], "backup": {"skip": []}' --delete-disks
 equal "the files" "cloud-init-2.iso vda.raw vdd.qcow2" "$(files)"
 
