@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_CORE_PLACEMENT_LOST_FILES_H
 #define CLUSTERD_CORE_PLACEMENT_LOST_FILES_H
 
-/* What it means for a VM's next start that one of its files is gone, or is on its node alone. */
+/* A lost file is gone, or is on the VM's node alone. It may keep the VM from its next start. */
 
 #include "clusterd/core/placement/needed_files.h"
 

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from .world import UntidyWorld
 
 NOTICE_S = 60
-# What a CPU can lose.
+# These features can be taken from a CPU.
 FEATURES = ["avx2", "aes"]
 
 
