@@ -624,7 +624,7 @@ static uint64_t *candidates_for_many(const struct state *state, uint64_t ready, 
 
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
-	       struct placement_request *ret_places)
+	       const bool *overdue, struct placement_request *ret_places)
 {
 	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
 	uint64_t tries = state_setting_number(state, SET_RESTART_TRIES_TOTAL);
@@ -641,9 +641,10 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 					? candidates[at]
 					: allowed_nodes(state, ready, vms[i], place_blocked);
 		uint64_t avoid = avoided ? avoided[i] : 0;
+		bool waits_for_untried = !overdue || !overdue[i];
 
 		/* The VM has been tried often enough where it failed. */
-		if (vms[i]->tries >= tries)
+		if (vms[i]->tries >= tries && waits_for_untried)
 			mask &= ~vms[i]->failed_nodes;
 
 		node_usage_check_devices(&layout, state, vms[i]);
@@ -656,7 +657,7 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 			best_of(layout.vms[at].starts, 0, mtu_small_nodes(state, vms[i]));
 		again[wanted[i]] = mask & ~layout.vms[wanted[i]].starts;
 		/* The last try is kept for another node, if the rules allow one. */
-		if (avoid && vms[i]->tries + 1 >= tries &&
+		if (avoid && vms[i]->tries + 1 >= tries && waits_for_untried &&
 		    (mask & ~avoid & ~ruled_out(state, vms[i])))
 			again[wanted[i]] &= ~avoid;
 		if (stay && stay[i])

@@ -70,11 +70,12 @@ struct placement_request {
 /*
  * Places VMs that no node holds. ready: nodes whose daemons are in the open epoch (bit n-1);
  * shun[i]: nodes to avoid for the i-th VM while another has room, as all do with those in
- * quarantine; stay[i]: node to prefer.
+ * quarantine; stay[i]: node to prefer; overdue[i]: its last try is no longer kept for a node on
+ * which it has not failed.
  */
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
-	       struct placement_request *ret_places);
+	       const bool *overdue, struct placement_request *ret_places);
 
 /* A VM that runs, and is to leave its node that way. avoided and stay: as above. */
 struct evicted_vm {

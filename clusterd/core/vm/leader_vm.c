@@ -21,6 +21,7 @@
 
 /* Placing many takes long, and each frame that is delivered would make it happen again. */
 enum { PLACE_FEW = 16, PLACE_PAUSE_MS = 200, NO_PLACE_AGAIN_MS = 60000 };
+enum { UNTRIED_NODE_WAIT_MS = 300000 };
 
 static struct watched_vm *watch_vm(struct core *core, const Wire__Vm *vm)
 {
@@ -395,6 +396,21 @@ static bool still_no_room(struct core *core, size_t n)
 	       leader->no_room_memory == node_usage_memory_digest(core->state, &core->loads);
 }
 
+/*
+ * A VM is not given up while a node that it has not tried may come. That node may stay away for
+ * days, as after a failover, whereas a stale lock on the other nodes ends by itself.
+ */
+static bool *find_overdue(struct core *core, const struct starts *starts, struct update *update)
+{
+	bool *overdue = mem_new_array(bool, starts->n);
+
+	for (size_t i = 0; i < starts->n; i++)
+		overdue[i] = starts->vms[i]->failed_nodes &&
+			     leader_lasted(core, watch_vm(core, starts->vms[i])->since_ms,
+					   UNTRIED_NODE_WAIT_MS, update);
+	return overdue;
+}
+
 static void place_starts(struct core *core, struct starts *starts, struct update *update)
 {
 	struct placement_request *places = mem_new_array(struct placement_request, starts->n);
@@ -404,11 +420,14 @@ static void place_starts(struct core *core, struct starts *starts, struct update
 
 	if (starts->n)
 		leader_learn_turns(core, &turns, update);
-	if (starts->n && keep_those_due(core, &turns, starts))
+	if (starts->n && keep_those_due(core, &turns, starts)) {
+		_cleanup_(freep) bool *overdue = find_overdue(core, starts, update);
+
 		place_vms(core->state, &core->loads, core->standing.ready_nodes, starts->vms,
-			  starts->n, starts->avoided, starts->stays, places);
-	else
+			  starts->n, starts->avoided, starts->stays, overdue, places);
+	} else {
 		starts->n = 0;
+	}
 	/* VMs that others wait for go first. */
 	for (size_t i = 0; i < 2 * starts->n; i++) {
 		const struct placement_request *place = &places[i % starts->n];

@@ -301,7 +301,7 @@ static bool restart_places(struct scene scene, size_t which)
 	for (size_t i = 0; scene.vms[i].node; i++)
 		if (scene.vms[i].node == scene.dead && !scene.vms[i].is_off)
 			lost[n++] = vm_at(&after, i);
-	place_vms(after.source.state, NULL, after.judge.ready, lost, n, NULL, NULL, places);
+	place_vms(after.source.state, NULL, after.judge.ready, lost, n, NULL, NULL, NULL, places);
 	for (size_t i = 0; i < n; i++)
 		is_placed |= places[i].vm == FIRST_VM + which && places[i].node;
 	stage_free(&after);

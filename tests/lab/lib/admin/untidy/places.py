@@ -10,6 +10,8 @@ from .slips import slips_of
 if TYPE_CHECKING:
     from .look import UntidyLook
 
+LONG_PAUSE_S = 300
+
 
 def is_ordinary(look: "UntidyLook", key: str) -> bool:
     """Whether all nodes have what it needs."""
@@ -52,10 +54,10 @@ def places_for(look: "UntidyLook", group: list[str], is_moving: bool) -> list[st
     return [node["name"] for node in look.nodes if all(takes(look, node, key, is_moving) for key in group)]
 
 
-def awaits_untried_node(look: "UntidyLook", key: str) -> bool:
-    """doc/troubleshooting.md says that a VM without further tries waits for a node that was not tried, and cannot take it now."""
+def pauses_between_tries(look: "UntidyLook", key: str) -> bool:
+    """doc/troubleshooting.md gives the pause of a VM that has failed on all nodes which can take it now."""
     record = look.records[key]
-    return record["tries"] >= int(SETTINGS["restart.tries_total"]) and any(
+    return record["tries"] >= int(SETTINGS["restart.tries_total"]) and look.at_ms < record["since_ms"] + LONG_PAUSE_S * 1000 and any(
         not record["tried_nodes"] >> node["id"] - 1 & 1 and node["id"] in (record["possible_owners"] or [node["id"]])
         and not takes(look, node, key, False) for node in look.nodes)
 
@@ -63,7 +65,7 @@ def awaits_untried_node(look: "UntidyLook", key: str) -> bool:
 def places_to_start(look: "UntidyLook", key: str) -> list[str]:
     group = group_of(look, key)
     taken = {look.vms[other]["node"] for other in group} - {""}
-    if any(look.vms[other]["state"] in ("saved", "failed") or awaits_untried_node(look, other) for other in group):
+    if any(look.vms[other]["state"] in ("saved", "failed") or pauses_between_tries(look, other) for other in group):
         return []
     return [node for node in places_for(look, group, False) if taken <= {node}]
 

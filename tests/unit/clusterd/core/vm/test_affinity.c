@@ -295,6 +295,29 @@ static void test_last_try_beside_partner(void)
 	world_free(world);
 }
 
+/* The lock outlasts all tries, and the node that was not tried stays dead. */
+static void test_tried_again_without_untried_node(void)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, FEATURE_SECOND);
+	start_with(world, "a", "priority", "high");
+	CU_ASSERT(world_has(world, "a", 1));
+	for (unsigned node = 2; node <= 3; node++)
+		world_fail_starts(world, node, "its disk is locked");
+	world_kill_node(world, 1);
+	while (world_vm(world, "a")->tries < 7 && world_now(world) < 3600000)
+		world_tick(world);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->tries, 7);
+	for (unsigned node = 2; node <= 3; node++)
+		world_fail_starts(world, node, NULL);
+	world_settle(world, 280000);
+	CU_ASSERT_FALSE(world_runs(world, "a"));
+	world_settle(world, 30000);
+	CU_ASSERT(world_runs(world, "a"));
+	world_free(world);
+}
+
 static void test_last_try_beside_rival(void)
 {
 	struct world *world = world_new(2);
@@ -374,5 +397,6 @@ UNIT_MAIN("clusterd/core/vm/affinity", { "valid", test_valid }, { "apart", test_
 	  { "spread over rooms", test_spread_over_rooms }, { "apart by room", test_apart_by_room },
 	  { "at most", test_at_most }, { "last try beside partner", test_last_try_beside_partner },
 	  { "last try beside rival", test_last_try_beside_rival },
+	  { "tried again without untried node", test_tried_again_without_untried_node },
 	  { "partner given up", test_partner_given_up },
 	  { "group tries next node", test_group_tries_next_node })

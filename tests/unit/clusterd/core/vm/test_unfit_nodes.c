@@ -11,6 +11,9 @@
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
 
+/* Six in the first 190 s, and then one every five minutes while a node has not been tried. */
+enum { TRIES_IN_AN_HOUR = 6 + 11 };
+
 static struct world *new_world(uint32_t level)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -141,7 +144,7 @@ static void test_not_given_up(void)
 	world_kill_node(world, 1);
 	world_settle(world, 3600000);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__OFF);
-	CU_ASSERT_EQUAL(world_vm(world, "a")->tries, 6);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->tries, TRIES_IN_AN_HOUR);
 	CU_ASSERT(world_waits_for(world, "a", MSG_PLACE_NEXT_NODE, "node=n2", "why",
 				  MSG_PLACE_TRIED));
 	world_fail_starts(world, 1, "no such file");
@@ -189,7 +192,7 @@ static struct world *begin_waiting(void)
 	world_want(world, "a", WIRE__VM__WANTED__RUNNING);
 	world_settle(world, 3600000);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__OFF);
-	CU_ASSERT_EQUAL(world_vm(world, "a")->tries, 6);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->tries, TRIES_IN_AN_HOUR);
 	CU_ASSERT_EQUAL(world_vm(world, "a")->failed_nodes, 4);
 	return world;
 }
