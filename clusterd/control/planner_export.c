@@ -12,6 +12,7 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/fencing/quarantine.h"
 #include "clusterd/core/placement/needed_files.h"
+#include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/cpu_compat.h"
@@ -19,7 +20,6 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
-#include "clusterd/core/vm/uplink.h"
 #include "messages/cluster.h"
 
 static void set_number(json_t *object, const char *key, int64_t number)
@@ -220,9 +220,12 @@ static void set_sizes(json_t *json, const struct view_source *source, const Wire
 }
 
 /* The leader knows these when it drains a node (place_evacuees()). */
-static void set_drain_terms(json_t *json, const struct state *state, const Wire__Vm *vm)
+static void set_drain_terms(json_t *json, const struct view_source *source, const Wire__Vm *vm,
+			    Wire__Vm__Drain method)
 {
-	uint64_t avoided = uplink_lost_nodes(state, vm);
+	const struct state *state = source->state;
+	const struct evicted_vm evacuee = { vm, method };
+	uint64_t avoided = place_avoided_by_drain(state, source->standing.ready, &evacuee);
 
 	if (vm->queued && state_node(state, vm->queued->to))
 		json_object_set_new(json, "queued_to",
@@ -300,7 +303,7 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 	set_number(json, "id", (int64_t)vm->id);
 	set_load(json, source, vm);
 	set_sizes(json, source, vm);
-	set_drain_terms(json, state, vm);
+	set_drain_terms(json, source, vm, drain);
 	set_number(json, "used_mib", (int64_t)drain_memory(source, vm));
 	if (owner)
 		json_object_set_new(json, "node", json_string(derived_name(state, vm->owner)));

@@ -711,6 +711,26 @@ uint64_t place_open_nodes(const struct state *state, uint64_t ready,
 	       ~vm_holders(evacuee->vm);
 }
 
+/* Where a move would probably fail, or would cost the guest its large frames. */
+static uint64_t doubtful_nodes(const struct state *state, const struct evicted_vm *evacuee,
+			       uint64_t mask, uint64_t unreached)
+{
+	return mask & ~best_of(mask, evacuee->method == WIRE__VM__DRAIN__LIVE ? unreached : 0,
+			       mtu_small_nodes(state, evacuee->vm));
+}
+
+uint64_t place_avoided_by_drain(const struct state *state, uint64_t ready,
+				const struct evicted_vm *evacuee)
+{
+	uint64_t lost = uplink_lost_nodes(state, evacuee->vm), mask;
+	uint64_t unreached = network_unreached_nodes(state, 0);
+
+	if (!unreached && !mtu_small_nodes(state, evacuee->vm))
+		return lost;
+	mask = nodes_for(state, ready, evacuee) & ~in_quarantine(state) & ~vm_holders(evacuee->vm);
+	return lost | doubtful_nodes(state, evacuee, best_of(mask, 0, lost), unreached);
+}
+
 void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
 		    const struct evicted_vm *evacuees, size_t n,
 		    struct placement_request *ret_places)
@@ -731,9 +751,8 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 		again[leaving[i]] = best_of(mask, evacuees[i].avoided,
 					    uplink_lost_nodes(state, evacuees[i].vm));
 		layout.vms[leaving[i]].moves =
-			best_of(again[leaving[i]],
-				evacuees[i].method == WIRE__VM__DRAIN__LIVE ? unreached : 0,
-				mtu_small_nodes(state, evacuees[i].vm));
+			again[leaving[i]] &
+			~doubtful_nodes(state, &evacuees[i], again[leaving[i]], unreached);
 		if (evacuees[i].stay)
 			prefer_node(&layout.vms[leaving[i]], evacuees[i].stay);
 		if (evacuees[i].method == WIRE__VM__DRAIN__STOP)

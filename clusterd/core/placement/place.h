@@ -87,6 +87,9 @@ struct evicted_vm {
 /* The other nodes that could take it by their facts and the mandatory rules, if they have room. */
 uint64_t place_open_nodes(const struct state *state, uint64_t ready,
 			  const struct evicted_vm *evacuee);
+/* The nodes that place_evacuees() takes last, so that the plan of a drain can do the same. */
+uint64_t place_avoided_by_drain(const struct state *state, uint64_t ready,
+				const struct evicted_vm *evacuee);
 /* Other nodes for them. Those that must be together go together. */
 void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
 		    const struct evicted_vm *evacuees, size_t n,

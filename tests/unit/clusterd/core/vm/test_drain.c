@@ -155,6 +155,13 @@ static void test_firewall(void)
 	}
 }
 
+static uint64_t avoided_by_plan(struct world *world)
+{
+	const struct evicted_vm evacuee = { world_vm(world, "a"), WIRE__VM__DRAIN__LIVE };
+
+	return place_avoided_by_drain(state_of(world), 7, &evacuee);
+}
+
 /* An earlier failure bars no node. */
 static void test_firewall_opened(void)
 {
@@ -163,8 +170,10 @@ static void test_firewall_opened(void)
 	world_move(world, "a", 2, WIRE__VM_MOVE__HOW__LIVE);
 	world_settle(world, 10000);
 	CU_ASSERT_EQUAL(network_unreached_nodes(state_of(world), 0), 1 << 1);
+	CU_ASSERT_EQUAL(avoided_by_plan(world), 1 << 1);
 	world_wall_off(world, 2, false);
 	world_set(world, "a", "owners", "n1,n2");
+	CU_ASSERT_EQUAL(avoided_by_plan(world), 0);
 	drain(world, 1, 0);
 	world_settle(world, 120000);
 	CU_ASSERT(world_has(world, "a", 2));
