@@ -57,7 +57,7 @@ static json_t *link_to(const json_t *outbox, const char *kind, const json_t *arg
 
 	if (strcmp(kind, "node") == 0 || strcmp(kind, "fencing") == 0) {
 		view = "nodes";
-	} else if (strcmp(kind, "volume") == 0 || strcmp(kind, "volume-full") == 0) {
+	} else if (strncmp(kind, "volume", strlen("volume")) == 0) {
 		view = "volumes";
 	} else if (strncmp(kind, "vms-", strlen("vms-")) == 0) {
 		view = "vms";

@@ -597,8 +597,7 @@ static void judge_volume_access(struct health_check *health_check, const json_t 
 			  !json_array_size(json_object_get(volume, "there_on"));
 	size_t i;
 
-	/* A rolling upgrade waits for a status without problems, before the level can be raised. */
-	if (*field_text(volume, "mark_problem") && !field_is(volume, "mark_state", "needs-upgrade"))
+	if (json_array_size(unmarked))
 		health_found(health_check, is_nowhere ? STATUS_CRITICAL : STATUS_WARNING, name,
 			     "%s", field_text(volume, "mark_problem"));
 	json_array_extend(told, unmarked);
@@ -636,6 +635,11 @@ static void judge_volume(struct health_check *health_check, const json_t *volume
 			     *reason ? ": " : "", reason);
 	else
 		judge_volume_access(health_check, volume);
+	/* Such a volume works as it always has, so its key is none that stops patching. */
+	about(health_check, "volume-unproven", name);
+	if (field_is(volume, "mark_state", "unproven"))
+		health_found(health_check, STATUS_WARNING, name, "%s",
+			     field_text(volume, "mark_problem"));
 	about(health_check, "volume-full", name);
 	if (full >= FULL_PERCENT)
 		health_found(health_check, STATUS_WARNING, name,

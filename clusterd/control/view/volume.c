@@ -395,7 +395,7 @@ const struct view_table view_volume = { "Volume", &wire__volume__descriptor, vol
 static const struct view_field watched_fields[] = {
 	{ "id" }, { "name" }, { "state" }, { "reason" }, { "driver" }, { "target" },
 	{ "for_backups" }, { "size_mib" }, { "free_mib" }, { "full_percent" }, { "missing_on" },
-	{ 0 },
+	{ "there_on" }, { "unmarked_on" }, { "mark_state" }, { "mark_problem" }, { 0 },
 };
 const struct view_table view_volume_watched = { "Brief volume", &wire__volume__descriptor,
 						watched_fields, .like = &view_volume };

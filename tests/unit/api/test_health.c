@@ -272,6 +272,10 @@ static void test_cases(void)
 		  "\"reason\": \"1 of 2 paths work\"}]}" },
 		{ "not there", LACKS_VOLUME, NULL, NULL, NULL, STATUS_WARNING,
 		  "WARNING: volume data1 is missing on n2", "{\"missing_on\": [\"n2\"]}" },
+		{ "a store is not mounted", LACKS_VOLUME, NULL, NULL, NULL, STATUS_WARNING,
+		  "WARNING: mount it",
+		  "{\"there_on\": [\"n1\", \"n2\"], \"unmarked_on\": [\"n2\"], "
+		  "\"mark_problem\": \"mount it\"}" },
 		{ "no volume where no node is", NODE, NULL, "{\"state\": \"lost\"}", NULL,
 		  STATUS_WARNING, "WARNING: node n1 is lost",
 		  "{\"members\": [{\"node_name\": \"n1\", \"reason\": \"not here\"}]}" },

@@ -34,7 +34,7 @@ function placeOf(problem: Problem): string | false {
   if (kind.startsWith("vms")) return kind === "vms-unprotected" ? vmSearchPath("not protected") : path("vms");
   if (kind === "channel") return path("settings", "notifications");
   if (kind === "key") return path("settings", "access");
-  if (kind === "volume-full") return path("volumes");
+  if (kind.startsWith("volume-")) return path("volumes");
   if (kind === "uplink") return path("networks");
   if (["fencing", "drained", "voters", "maintenance", "room"].includes(kind)) return path("nodes");
   if (/site|peer/.test(kind)) return path("backups", "sites");
