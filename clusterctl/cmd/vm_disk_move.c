@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/content/removal.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/snapshot_steps.h"
@@ -246,13 +247,17 @@ static void drop_left_device(struct ctl *ctl, const struct disk_move *move, cons
 {
 	const json_t *lvm = NULL;
 	const char *name = volume_disk_name(move->volumes, path, &lvm);
-	struct ctl_error error = { 0 };
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+	const char *volume = field_text(lvm, "name");
 
-	if (name && !(is_over && volume_disk_drop(ctl, field_text(lvm, "name"), name, &error)))
-		ctl_say("Once the VM no longer uses %s, delete it with clusterctl volume set %s "
-			"drop=%s", path,
-			field_text(lvm, "name"), name);
-	ctl_error_free(&error);
+	if (!name)
+		return;
+	if (is_over && !content_may_drop(ctl, volume, name, &error))
+		ctl_say("%s is kept: %s", path, error.text);
+	else if (is_over && volume_disk_drop(ctl, volume, name, &error))
+		return;
+	ctl_say("Once the VM no longer uses %s, delete it with clusterctl volume set %s drop=%s",
+		path, volume, name);
 }
 
 /* True also if the definition cannot be read, which asks for less space. */
