@@ -458,7 +458,8 @@ class NodeDies(Surroundings):
     def judge_beside(self, other, before, after):
         """A step that moves a VM or a disk may take the place of other VMs. Any other change may undo a protection."""
         changes = {fact for _, fact in other.may_change(before, after)} - {"points", "snapshots", "stalled", "description"}
-        if not other.cluster and changes <= {"node", "places"}:
+        has_left = changes and self.meanwhile and self.forecast and other.vm not in self.forecast
+        if not other.cluster and changes <= {"node", "places"} and not has_left:
             self.keeps_promises(before, {key: vm for key, vm in before.near_vms().items()
                                          if not changes or vm["name"] == other.vm and not vm["together"]
                                          and vm["possible_owners"] == after.vms.get(key, vm)["possible_owners"]})

@@ -3,13 +3,16 @@
 import json
 from random import Random
 
+from benchlib import wait_for
+
+from ..finding import Finding
 from ..guests import FIRST_BLOCK
 from ..look import LEVEL
 from ..model import BLOCKS_IN_MIB, Model
 from ..site import OUTSIDE
-from ..step import HARDWARE, LIFE, Step
-from ..world import UNTIDY
-from .look import UntidyLook
+from ..step import HARDWARE, LIFE, Step, runs
+from ..world import UNTIDY, Answer
+from .look import NOTICE_S, UntidyLook
 from .slips import IN_DEFINITIONS, IN_SPECS, slips_of
 from .world import UntidyWorld
 
@@ -32,6 +35,41 @@ class EditSlips(Step):
         world.note(f"# the editor's script: {self.script()}")
         world.near.write(f"{OUTSIDE}/edit-{self.number}.sed", self.script().encode())
         return super().words(world, before)
+
+
+class DiskPathSlips(Step):
+    """No way back takes a disk's path back, so the administrator corrects it as soon as the cluster has told of it."""
+    command, typed, weight, shapes, is_alone = "a disk's path has a slip", "vm edit", 3, {UNTIDY}, True
+
+    @classmethod
+    def suits(cls, vm: dict) -> bool:
+        return runs(vm)
+
+    def edit(self, world: UntidyWorld, script: str) -> Answer:
+        world.note(f"# the editor's script: {script}")
+        world.near.write(f"{OUTSIDE}/edit-{self.number}.sed", script.encode())
+        return world.ctl("vm", "edit", self.vm, environment={"EDITOR": f"sed -E -i -f {OUTSIDE}/edit-{self.number}.sed"})
+
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        def is_unprotected() -> bool:
+            return not world.near.ask(do="vm", name=self.vm)["protected"]["ok"]
+
+        self.is_untold = False
+        if not before.vm(self.vm) or not runs(before.vm(self.vm)) or before.faults or not before.is_protected(before.key(self.vm)):
+            return
+        self.answer = self.edit(world, "s#(<source file=.[^ ]*)/(vda[^/ ]*['\"])#\\1/typo-\\2#")
+        if self.answer.status or "/typo-" not in world.near.ask(do="vm", name=self.vm)["xml"]:
+            return
+        try:
+            wait_for(f"{self.vm} is no longer protected", is_unprotected, NOTICE_S)
+        except TimeoutError:
+            self.is_untold = True
+        if (back := self.edit(world, "s#/typo-#/#")).status:
+            raise Finding("advice", f"the path cannot be corrected: {back}", self.vm)
+
+    def judge(self, world: UntidyWorld, model: Model, before: UntidyLook, after: UntidyLook) -> None:
+        if self.is_untold:
+            self.wrong("protected", f"{self.vm} counted as protected, although its disk's path led nowhere")
 
 
 class SpecSlips(Step):
@@ -83,7 +121,7 @@ class WayBack(Step):
 
 
 class SpecIsSaved(Step):
-    command, typed, weight, shapes = "a spec is saved", "vm spec", 3, {UNTIDY}
+    command, typed, weight, shapes = "a spec is saved", "vm spec", 5, {UNTIDY}
 
     def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
         self.answer = world.ctl("vm", "spec", self.vm)
@@ -93,7 +131,7 @@ class SpecIsSaved(Step):
 
 class SavedSpecIsApplied(Step):
     """It undoes whatever was changed since. The administrator does not mean to lose a disk by that."""
-    command, typed, weight, shapes, is_alone = "a saved spec is applied", "vm apply", 4, {UNTIDY}, True
+    command, typed, weight, shapes, is_alone = "a saved spec is applied", "vm apply", 9, {UNTIDY}, True
     changes = {*HARDWARE, *LIFE, "tags", "notes", "priority", "no_ha", "is_template", "no_balance", "drain", "possible_owners",
                "preferred_owners", "restart_on_shutdown", "apart", "spread", "together", "near", "schedule", "keep", "stop_timeout_s"}
 

@@ -42,7 +42,7 @@ class DaemonStops(LibvirtStops):
 
 
 class DiskFails(LibvirtStops):
-    command, weight, fault = "a system disk turns read-only", 1.5, faults.DiskIsReadOnly
+    command, weight, fault = "a system disk turns read-only", 3, faults.DiskIsReadOnly
 
 
 class DiskHangs(LibvirtStops):
@@ -50,7 +50,7 @@ class DiskHangs(LibvirtStops):
 
 
 class MountGoes(LibvirtStops):
-    command, weight, fault = "a mount is missing", 3, faults.MountIsMissing
+    command, weight, fault = "a mount is missing", 7, faults.MountIsMissing
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
@@ -89,7 +89,7 @@ class LockStays(Surroundings):
 
 class NodeDiesWithLocks(NodeDies):
     """The administrator may come only after the cluster has made several attempts."""
-    command, weight, shapes, is_alone = "a node dies, and locks stay", 2, {UNTIDY}, True
+    command, weight, shapes, is_alone = "a node dies, and locks stay", 4, {UNTIDY}, True
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:

@@ -35,7 +35,7 @@ class SelfFencing(SettingsSet):
 
 class ShutDown(Surroundings):
     """The node stays off until the fault is repaired. A VM that has a place must keep its memory."""
-    command, weight, shapes, cluster, is_alone = "a node is shut down", 2.5, {UNTIDY}, {"drained"}, True
+    command, weight, shapes, cluster, is_alone = "a node is shut down", 3, {UNTIDY}, {"drained"}, True
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
@@ -72,7 +72,7 @@ class ShutDown(Surroundings):
 
 class CpuChanges(ShutDown):
     """An update of microcode or firmware takes features from a node's CPU, or brings them back, with a reboot."""
-    command, weight = "a node boots with another CPU", 2.5
+    command, weight = "a node boots with another CPU", 4
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
@@ -95,7 +95,7 @@ class CpuChanges(ShutDown):
 
 class TwoNodesLeave(ShutDown):
     """They are drained and shut down together. The cluster has no quorum then, and the guests of the third node must go on."""
-    command, weight = "two nodes are shut down", 1.5
+    command, weight = "two nodes are shut down", 4
     is_reset = False
 
     @classmethod

@@ -28,6 +28,24 @@ ethernet0.present = "TRUE"
 ethernet0.virtualDev = "vmxnet3"
 ethernet0.networkName = "VM Network"
 """
+OVF = """<?xml version="1.0"?>
+<Envelope xmlns="http://schemas.dmtf.org/ovf/envelope/1" xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1"
+ xmlns:rasd="http://schemas.dmtf.org/wbem/wscim/1/cim-schema/2/CIM_ResourceAllocationSettingData"
+ xmlns:vmw="http://www.vmware.com/schema/ovf">
+<References><File ovf:id="file1" ovf:href="{disk}"/></References>
+<DiskSection><Disk ovf:diskId="disk1" ovf:fileRef="file1" ovf:capacity="{mib}" ovf:capacityAllocationUnits="byte * 2^20"/></DiskSection>
+<VirtualSystem ovf:id="{name}"><Name>{name}</Name><VirtualHardwareSection>
+<Item><rasd:InstanceID>1</rasd:InstanceID><rasd:ResourceType>3</rasd:ResourceType><rasd:VirtualQuantity>2</rasd:VirtualQuantity></Item>
+<Item><rasd:AllocationUnits>byte * 2^20</rasd:AllocationUnits><rasd:InstanceID>2</rasd:InstanceID>
+ <rasd:ResourceType>4</rasd:ResourceType><rasd:VirtualQuantity>64</rasd:VirtualQuantity></Item>
+<Item><rasd:InstanceID>3</rasd:InstanceID><rasd:ResourceSubType>lsilogic</rasd:ResourceSubType>
+ <rasd:ResourceType>6</rasd:ResourceType></Item>
+<Item><rasd:AddressOnParent>0</rasd:AddressOnParent><rasd:HostResource>ovf:/disk/disk1</rasd:HostResource>
+ <rasd:InstanceID>4</rasd:InstanceID><rasd:Parent>3</rasd:Parent><rasd:ResourceType>17</rasd:ResourceType></Item>
+<vmw:Config ovf:required="false" vmw:key="firmware" vmw:value="{firmware}"/>
+</VirtualHardwareSection></VirtualSystem></Envelope>
+"""
+DESCRIPTIONS = {"vmx": VMX, "ovf": OVF}
 
 
 class AddWithCores(Add):
@@ -95,19 +113,20 @@ class FromForeignFile(Guestless):
 
     @classmethod
     def hardware(cls, chance: Random) -> dict:
-        return {"form": chance.choice(["vmx", "vmx", "vmdk", "vhdx", "vdi"]),
+        return {"form": chance.choice(["vmx", "ovf", "vmdk", "vhdx", "vdi"]),
                 "words": ["--volume", chance.choice(["shared", "second"]), "--network", BRIDGE, "--bus", "virtio",
                           "--set", "stop_timeout=1s"]}
 
     def words(self, world: UntidyWorld, before: UntidyLook) -> list[str]:
         site, name, firmware = world.near, self.args["new"], self.args["firmware"]
-        form = self.args["form"].replace("vmx", "vmdk")
+        form = "vmdk" if self.args["form"] in DESCRIPTIONS else self.args["form"]
         disk = f"foreign-{self.number}.{form}"
         site.execute(site.via, "qemu-img", "create", "-f", form, f"{OUTSIDE}/{disk}", f"{DISK_MIB}M").check_returncode()
         if form == self.args["form"]:
             return [f"{OUTSIDE}/{disk}", "--name", name, "--memory", "64M", "--firmware", firmware, *self.given]
-        site.write(f"{OUTSIDE}/{name}.vmx", VMX.format(name=name, firmware=firmware.replace("uefi", "efi"), disk=disk).encode())
-        return [f"{OUTSIDE}/{name}.vmx", *self.given]
+        file, text = f"{OUTSIDE}/{name}.{self.args['form']}", DESCRIPTIONS[self.args["form"]]
+        site.write(file, text.format(name=name, firmware=firmware.replace("uefi", "efi"), disk=disk, mib=DISK_MIB).encode())
+        return [file, *self.given]
 
     def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
         """This kind of import has no plan, and asks no question."""
