@@ -159,9 +159,12 @@ static Wire__Verdict__Code prepare_backup(struct core *core, const Wire__BackupA
 
 	/* Apply has the sentences for a missing store and a stopped cluster, which come first. */
 	if (!vm || ask->cancel || *ask->spoilt || !vm_is_to_start(vm) || vm->parked ||
-	    !backup_store(core->state, vm) || state_cluster(core->state)->halt ||
-	    place_one(core->state, &core->loads, core->standing.ready_nodes, vm, 0, no_place,
-		      sizeof(no_place)))
+	    !backup_store(core->state, vm) || state_cluster(core->state)->halt)
+		return WIRE__VERDICT__CODE__OK;
+	if (vm_awaits_untried_node(vm))
+		snprintf(no_place, sizeof(no_place), "%s", vm->detail);
+	else if (place_one(core->state, &core->loads, core->standing.ready_nodes, vm, 0, no_place,
+			   sizeof(no_place)))
 		return WIRE__VERDICT__CODE__OK;
 	record_linef(why, size, MSG_BACKUP_VM_HAS_NO_NODE, vm->name, vm->name, no_place);
 	return WIRE__VERDICT__CODE__NO_CAPACITY;

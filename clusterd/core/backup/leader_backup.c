@@ -11,9 +11,11 @@
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/site/site.h"
+#include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
+#include "messages/way_on.h"
 #include "migrate/phase.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -300,9 +302,13 @@ static bool give_up_on_vm(const struct backup_places *places, const Wire__Vm *vm
 	if (!is_held || watched->held_job != job->id)
 		watched->held_ms = core->now_ms;
 	watched->held_job = is_held ? job->id : 0;
-	if (!is_held || !leader_lasted(core, watched->held_ms, VM_PATIENCE_MS, places->update))
+	if (is_held && job->state == BACKUP_STATE(WAITING) && vm_awaits_untried_node(vm))
+		why = mem_printf(MSG_BACKUP_VM_HAS_NO_NODE, vm->name, vm->name, vm->detail);
+	else if (is_held && leader_lasted(core, watched->held_ms, VM_PATIENCE_MS, places->update))
+		why = mem_printf(MSG_BACKUP_VM_HOLDS, VM_PATIENCE_MS / MINUTE_MS, vm->name);
+	else
 		return false;
-	why = mem_printf(MSG_BACKUP_VM_HOLDS, VM_PATIENCE_MS / MINUTE_MS, vm->name);
+	why[wire_text_fit(why, WIRE_TEXT_MAX - 200)] = '\0';
 	if (may_propose(places, vm, STEP(FAILED), REPEAT_MS))
 		propose_step(places, vm, STEP(FAILED), job->node, why);
 	return true;

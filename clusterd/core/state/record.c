@@ -235,6 +235,11 @@ const char *node_name(const struct state *state, uint32_t node)
 	return texts[turn];
 }
 
+bool vm_awaits_untried_node(const Wire__Vm *vm)
+{
+	return vm_is_to_start(vm) && vm->failed_nodes && message_is(vm->detail, MSG_PLACE_NONE);
+}
+
 bool vm_is_to_start(const Wire__Vm *vm)
 {
 	return vm->phase == WIRE__VM__PHASE__OFF && vm->wanted != WIRE__VM__WANTED__STOPPED &&

@@ -129,6 +129,8 @@ bool node_may_hold_managed(const struct state *state, uint32_t node);
 
 /* Is the VM off, without an owner, and to be started? */
 bool vm_is_to_start(const Wire__Vm *vm);
+/* It has also failed to start, and by its detail no node is left on which it could be tried now. */
+bool vm_awaits_untried_node(const Wire__Vm *vm);
 
 /* Nodes that may ever run this VM by the administrator's will. */
 bool vm_allows_node(const Wire__Vm *vm, uint32_t node);

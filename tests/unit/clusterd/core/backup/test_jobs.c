@@ -284,6 +284,23 @@ static void test_vm_without_node(void)
 	world_free(world);
 }
 
+/* The nodes could take the VM, but it has failed on each of them, and n3 takes none. */
+static void test_vm_that_fails_to_start(void)
+{
+	struct world *world = world_with_store();
+
+	world_set_node(world, "n3", "placement", "no");
+	for (unsigned node = 1; node <= 2; node++)
+		world_fail_starts(world, node, "its kernel is missing");
+	world_copy_ends(world, VM, world_runs(world, VM), WIRE__VM_REPORT__CAUSE__CRASHED);
+	world_settle(world, 30000);
+	CU_ASSERT_STRING_EQUAL(back_up(world), "");
+	pass_minutes(world, 4);
+	CU_ASSERT_EQUAL(backup_operation(world)->outcome, OUTCOME(FAILED));
+	REFUSED(back_up(world), MSG_BACKUP_VM_HAS_NO_NODE);
+	world_free(world);
+}
+
 static void test_no_snapshot(void)
 {
 	struct world *world = world_with_store();
@@ -1076,6 +1093,7 @@ UNIT_MAIN("clusterd/core/backup/jobs", { "deaths", test_deaths }, { "partial", t
 	  { "removed points", test_removed_points }, { "by hand", test_by_hand },
 	  { "never ran", test_never_ran }, { "obstacles", test_obstacles },
 	  { "soak meanwhile", test_soak_meanwhile }, { "VM without a node", test_vm_without_node },
+	  { "VM that fails to start", test_vm_that_fails_to_start },
 	  { "no free node", test_no_free_node }, { "turns", test_turns },
 	  { "clock set back", test_clock_set_back }, { "slow volume", test_slow_volume },
 	  { "program", test_program }, { "schedule", test_schedule }, { "refused", test_refused })
