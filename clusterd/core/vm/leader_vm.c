@@ -227,7 +227,9 @@ static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *up
 			    vm->detail[0] ? vm->detail : MSG_VM_TOO_MANY_FAILURES, false, update);
 		return false;
 	}
-	return leader_lasted(core, watched->since_ms, leader_restart_pause_ms(vm->tries), update);
+	/* Such a VM has had its pause, which a new leader would begin again. */
+	return vm_awaits_untried_node(vm) ||
+	       leader_lasted(core, watched->since_ms, leader_restart_pause_ms(vm->tries), update);
 }
 
 /* In place first, while that may help; away from where it would not start. */
