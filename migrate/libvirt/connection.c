@@ -231,6 +231,14 @@ bool connection_error_is_loss(void)
 	       error->code == VIR_ERR_INVALID_CONN;
 }
 
+bool connection_error_is_of_driver(void)
+{
+	virErrorPtr error = virGetLastError();
+
+	return error && error->code == VIR_ERR_SYSTEM_ERROR && error->domain != VIR_FROM_RPC &&
+	       error->domain != VIR_FROM_REMOTE;
+}
+
 int connection_domain(virConnectPtr conn, const char *uuid, virDomainPtr *ret_domain)
 {
 	virDomainPtr domain = virDomainLookupByUUIDString(conn, uuid);

@@ -49,8 +49,10 @@ const char *connection_error(void);
 void connection_sentence(const char *message, bool of_hook, char *ret, size_t size);
 /* Its code, VIR_ERR_... */
 int connection_error_code(void);
-/* Whether that means that libvirtd itself does not answer, not that it refused. */
+/* Whether that may mean that libvirtd or QEMU does not answer, not that it refused. */
 bool connection_error_is_loss(void);
+/* Such an error came from within libvirtd: a file is missing, for example, or QEMU is gone. */
+bool connection_error_is_of_driver(void);
 
 static inline void connection_domain_freep(virDomainPtr *domain)
 {

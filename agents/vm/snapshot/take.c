@@ -236,7 +236,8 @@ static char *order_snapshot(struct snapshot_work *work, bool *ret_is_refusal)
 		virDomainSnapshotFree(made);
 		return NULL;
 	}
-	*ret_is_refusal = !connection_error_is_loss() &&
+	/* The caller looks at QEMU before it believes a refusal. */
+	*ret_is_refusal = (!connection_error_is_loss() || connection_error_is_of_driver()) &&
 			  connection_error_code() != VIR_ERR_OPERATION_TIMEOUT;
 	return mem_strdup(connection_error());
 }
