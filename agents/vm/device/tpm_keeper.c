@@ -247,6 +247,7 @@ static int keeper_prepare(struct keeper *keeper, const char *directory, bool ran
 {
 	/* The last run here may have left a change that is not copied yet. */
 	int r = copy_if_changed(keeper);
+	bool is_fetched;
 
 	/* A directory that was removed, with a VM of this uuid, wants no more copies. */
 	if (r < 0 && r != -ENOENT)
@@ -255,9 +256,14 @@ static int keeper_prepare(struct keeper *keeper, const char *directory, bool ran
 	r = tpm_copies_fetch(directory, keeper->local);
 	if (r < 0 && (r != -ENODATA || ran_elsewhere))
 		return r;
+	is_fetched = r >= 0;
 	r = keeper_claim(keeper, directory);
 	keeper->is_new = r == 0 && access(keeper->local, F_OK) < 0 && errno == ENOENT;
-	return r < 0 ? r : copy_if_changed(keeper);
+	if (r < 0)
+		return r;
+	r = copy_if_changed(keeper);
+	/* The volume has this state already, so its being full must not prevent a failover. */
+	return is_fetched && (r == -ENOSPC || r == -EDQUOT) ? 0 : r;
 }
 
 int tpm_keeper_before_start(const char *uuid, const char *xml, bool ran_elsewhere, char *ret_why,
