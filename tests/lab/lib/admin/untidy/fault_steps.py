@@ -20,6 +20,13 @@ def busy_node(chance: Random, look: UntidyLook) -> str:
     return chance.choice(NODES + sorted(vm["node"] for vm in look.vms.values() if vm["node"]))
 
 
+def woken_by_boot(before: UntidyLook, after: UntidyLook) -> set:
+    """A cluster that was stopped starts again when a node boots."""
+    if not before.cluster["halted"] or after.cluster["halted"]:
+        return set()
+    return {(key, fact) for key, vm in before.vms.items() for fact in LIFE if fact != "boot" or vm["state"] != "saved"}
+
+
 class LibvirtStops(Surroundings):
     command, weight, shapes = "libvirtd is stopped", 2, {UNTIDY}
     fault: type[faults.Fault] = faults.LibvirtIsStopped
@@ -112,7 +119,7 @@ class NodeDiesWithLocks(NodeDies):
 
 class Repair(Surroundings):
     """It ends the oldest fault. It also joins each turn in which the administrator has repaired one that held up the work."""
-    command, weight, shapes, cluster, is_alone = "a fault is repaired", 45, {UNTIDY}, {"drained"}, True
+    command, weight, shapes, cluster, is_alone = "a fault is repaired", 45, {UNTIDY}, {"drained", "halted"}, True
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
@@ -123,6 +130,6 @@ class Repair(Surroundings):
 
     def may_change(self, before: UntidyLook, after: UntidyLook) -> set:
         """A drain goes on, and a VM that was given up may be tried again."""
-        return {(key, "node") for key, vm in before.vms.items() if vm["node"] in before.cluster["drained"]} | {
-            (key, fact) for key, vm in before.vms.items() if vm["node"] in before.cluster["drained"] and vm["drain"] == "stop"
-            for fact in LIFE}
+        leaving = {key: vm for key, vm in before.vms.items() if vm["node"] in before.cluster["drained"]}
+        return woken_by_boot(before, after) | {
+            (key, fact) for key, vm in leaving.items() for fact in (LIFE if vm["drain"] == "stop" else {"node"})}

@@ -10,7 +10,7 @@ from ..finding import Finding
 from ..model import Model
 from ..step import LIFE
 from ..world import NODES, UNTIDY
-from .fault_steps import busy_node, is_whole
+from .fault_steps import busy_node, is_whole, woken_by_boot
 from .faults import NodeIsOff
 from .look import FEATURES, UntidyLook
 from .places import group_of, places_to_leave_for
@@ -35,7 +35,7 @@ class SelfFencing(SettingsSet):
 
 class ShutDown(Surroundings):
     """The node stays off until the fault is repaired. A VM that has a place must keep its memory."""
-    command, weight, shapes, cluster, is_alone = "a node is shut down", 3, {UNTIDY}, {"drained"}, True
+    command, weight, shapes, cluster, is_alone = "a node is shut down", 3, {UNTIDY}, {"drained", "halted"}, True
 
     @classmethod
     def draw(cls, chance: Random, look: UntidyLook, number: int) -> dict | None:
@@ -63,7 +63,7 @@ class ShutDown(Surroundings):
 
     def may_change(self, before: UntidyLook, after: UntidyLook) -> set:
         there = [key for key, vm in before.vms.items() if vm["node"] in self.leaving() or not vm["node"] and vm["wanted"] != "stopped"]
-        return {(other, "node") for key in there for other in group_of(before, key)} | {
+        return woken_by_boot(before, after) | {(other, "node") for key in there for other in group_of(before, key)} | {
             (key, fact) for key in there if not self.must_go_on(before, key) for fact in LIFE}
 
     def may_delete(self, before: UntidyLook) -> set:
