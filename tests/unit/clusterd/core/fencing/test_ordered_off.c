@@ -231,6 +231,54 @@ static void test_half_dead_in_migration(void)
 	world_free(world);
 }
 
+/* The guest's memory is on both nodes, and the copy goes on without the daemon. */
+static void test_half_dead_in_postcopy(void)
+{
+	struct world *world = begin(3, 2);
+
+	set_half_dead_s(world, 1, "120");
+	world_fail_moves(world, "hopeless");
+	world_set(world, "web", "postcopy_if_needed", "yes");
+	world_move(world, "web", 3, WIRE__VM_MOVE__HOW__LIVE);
+	for (int i = 0; i < 10000 && !world_vm(world, "web")->by_postcopy; i++)
+		world_tick(world);
+	world_copy_slowly(world, true);
+	CU_ASSERT_FATAL(world_until(world, "switches to n3"));
+	world_kill_daemon(world, 2);
+	pass(world, 600000);
+	CU_ASSERT(world_vm(world, "web")->by_postcopy && world_has_power(world, 2));
+	world_free(world);
+}
+
+/*
+ * The leader or the caller of the BMC dies at each step of the power-off. If that is before the
+ * call, the device is suspected of having hit that node, and the guest stays where it is.
+ */
+static void test_half_dead_loses_helper(void)
+{
+	unsigned spared = 0;
+
+	for (unsigned turn = 0; turn < 2 * 12; turn++) {
+		struct world *world = begin(5, 5);
+
+		set_half_dead_s(world, 3, "120");
+		world_kill_daemon(world, 5);
+		pass(world, 110000);
+		while (!world_events(world, 3, MSG_HALF_BEGUN) && world_now(world) < 3600000)
+			if (!world_step(world))
+				world_tick(world);
+		for (unsigned step = 0; step < turn / 2 * 8; step++)
+			world_step(world);
+		world_kill_node(world, 1 + turn % 2);
+		pass(world, 600000);
+		CU_ASSERT(world_runs(world, "web"));
+		CU_ASSERT_EQUAL(world_runs(world, "web") == 5, world_has_power(world, 5));
+		spared += world_has_power(world, 5);
+		world_free(world);
+	}
+	CU_ASSERT(spared > 0 && spared < 12);
+}
+
 static void report_linked_disk(struct world *world, const char *vm)
 {
 	Wire__GuestLoad guest = WIRE__GUEST_LOAD__INIT, *guests[] = { &guest };
@@ -277,4 +325,6 @@ UNIT_MAIN("clusterd/core/fencing/ordered_off", { "frees the VMs", test_frees_the
 	  { "a half-dead node recovers in time", test_half_dead_recovers },
 	  { "a half-dead node is not the only one", test_half_dead_not_alone },
 	  { "a half-dead node is the source of a migration", test_half_dead_in_migration },
+	  { "a half-dead node is the source of a post-copy", test_half_dead_in_postcopy },
+	  { "another node dies during the power-off", test_half_dead_loses_helper },
 	  { "a guest could not restart elsewhere", test_half_dead_spares_guests })
