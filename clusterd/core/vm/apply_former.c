@@ -13,8 +13,9 @@
 
 void apply_former_keep(struct apply *apply, Wire__Vm *vm, const char *xml)
 {
-	/* An edit may have been pending since before this feature. */
-	bool has_run = (vm->booted_ms || host_resource_has_run(vm)) && !vm->pending_restart;
+	/* A first start may be under way, or an edit may be pending since before this feature. */
+	bool has_run = (vm->booted_ms || host_resource_has_run(vm) ||
+			vm->phase == WIRE__VM__PHASE__STARTING) && !vm->pending_restart;
 
 	if (strcmp(vm->former_xml, xml) == 0)
 		apply_former_drop(vm);

@@ -133,5 +133,22 @@ static void test_former(void)
 	world_free(world);
 }
 
+static void test_edit_during_first_start(void)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, FEATURE_TRIALS);
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s}", "xml", WEB("utc"))), "");
+	while (world_vm(world, "web")->phase != WIRE__VM__PHASE__STARTING &&
+	       world_now(world) < 60000)
+		world_tick(world);
+	CU_ASSERT_EQUAL_FATAL(world_vm(world, "web")->phase, WIRE__VM__PHASE__STARTING);
+	CU_ASSERT_STRING_EQUAL(change(world, WEB("localtime")), "");
+	CU_ASSERT_EQUAL(world_vm(world, "web")->phase, WIRE__VM__PHASE__STARTING);
+	CU_ASSERT_PTR_NOT_NULL(strstr(world_vm(world, "web")->former_xml, "utc"));
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/objections", { "failover", test_failover },
-	  { "arrival", test_arrival }, { "former", test_former })
+	  { "arrival", test_arrival }, { "former", test_former },
+	  { "edit during first start", test_edit_during_first_start })
