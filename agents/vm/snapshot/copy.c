@@ -242,7 +242,8 @@ static bool drive_copy(struct copy *copy, enum disk_mirror mirror)
 	if (copy_is_ending(copy))
 		return virDomainBlockJobAbort(work->domain, copy->move->target, 0) == 0;
 	if (mirror == DISK_MIRROR_READY) {
-		snapshot_work_pivot(work, copy->move->target, &copy->end);
+		snapshot_work_pivot(work, copy->move->target, copy->move->from, copy->move->to,
+				    &copy->end);
 		return true;
 	}
 	if (snapshot_work_tell_progress(work, copy->move->id, &copy->job) &&

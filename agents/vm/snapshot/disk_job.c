@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* QEMU's job on a disk, as merges and copies both watch and end it. */
+#include <errno.h>
+#include <unistd.h>
+
 #include "agents/vm/snapshot/mirror_fault.h"
 #include "agents/vm/snapshot/work.h"
 #include "process/clock.h"
@@ -32,8 +35,19 @@ bool snapshot_work_may_mirror(const struct snapshot_work *work, struct outcome *
 	return false;
 }
 
-void snapshot_work_pivot(struct snapshot_work *work, const char *target, struct outcome *ret_end)
+void snapshot_work_pivot(struct snapshot_work *work, const char *target, const char *from,
+			 const char *to, struct outcome *ret_end)
 {
+	const char *const paths[] = { from, to };
+
+	/* The guest stays paused until both files are settled, which a missing mount prevents. */
+	for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+		if (access(paths[i], F_OK) < 0 && errno == ENOENT) {
+			outcome_set(ret_end, OUTCOME_REFUSED,
+				    "%.400s is missing on this node: check that its volume is "
+				    "mounted", paths[i]);
+			return;
+		}
 	if ((work->state != VIR_DOMAIN_PAUSED && virDomainSuspend(work->domain) < 0) ||
 	    virDomainBlockJobAbort(work->domain, target, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT) < 0)
 		outcome_set(ret_end, OUTCOME_REFUSED, "%s", connection_error());

@@ -282,7 +282,8 @@ static bool drive_job(struct merge *merge, enum disk_mirror mirror)
 	if (merge_is_ending(merge))
 		return virDomainBlockJobAbort(work->domain, merge->layer->target, 0) == 0;
 	if (mirror == DISK_MIRROR_READY) {
-		snapshot_work_pivot(work, merge->layer->target, &merge->end);
+		snapshot_work_pivot(work, merge->layer->target, merge->layer->top,
+				    merge->layer->below, &merge->end);
 		return true;
 	}
 	snapshot_work_tell_progress(work, work->order->snapshot->id, &merge->job);

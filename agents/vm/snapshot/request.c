@@ -96,6 +96,11 @@ static void snapshot_tidy(struct snapshot_work *work)
 				    "the VM's QEMU process has exited");
 			return;
 		}
+		if (r == 0 && vm_facts_lacks_mark(work->request->agent, path)) {
+			outcome_set(&work->outcome, OUTCOME_OK,
+				    "%.400s: its volume lacks its mark on this node", path);
+			continue;
+		}
 		if (r == 0)
 			r = layer_file_delete(path);
 		if (r != 0)

@@ -2,9 +2,11 @@
 /* Takes a snapshot: makes its files, and puts the guest on the new images. */
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <libvirt/virterror.h>
 
+#include "agents/vm/snapshot/active_image.h"
 #include "agents/vm/snapshot/bitmaps.h"
 #include "agents/vm/snapshot/device_bitmap.h"
 #include "agents/vm/snapshot/layer_file.h"
@@ -196,9 +198,20 @@ static bool look_when_idle(struct snapshot_work *work)
 	return snapshot_work_look(work);
 }
 
+/* Below a missing mount, no descriptor has the file's path, so QEMU itself is asked. */
+static int top_is_in_use(const struct snapshot_work *work, const Wire__SnapshotLayer *layer)
+{
+	int r;
+
+	if (access(layer->top, F_OK) == 0 || errno != ENOENT)
+		return layer_file_is_open(work->request->guest->uuid, layer->top);
+	r = active_image_is(work->domain, layer->top);
+	return r < 0 ? -EIO : r;
+}
+
 /*
  * A libvirtd that dies in the middle forgets the new images, though QEMU may write to them. So only
- * QEMU's descriptors prove that the guest is on the old ones. False with an outcome.
+ * QEMU can prove that the guest is on the old ones. False with an outcome.
  */
 static bool is_on_old_images(struct snapshot_work *work)
 {
@@ -206,7 +219,7 @@ static bool is_on_old_images(struct snapshot_work *work)
 	int r = count_disks_on(work, false) != snapshot->n_layers;
 
 	for (size_t i = 0; r == 0 && i < snapshot->n_layers; i++)
-		r = layer_file_is_open(work->request->guest->uuid, snapshot->layers[i]->top);
+		r = top_is_in_use(work, snapshot->layers[i]);
 	if (r < 0)
 		outcome_set(&work->outcome, OUTCOME_TIMEOUT, "%s", strerror(-r));
 	else if (r > 0)

@@ -49,7 +49,8 @@ bool snapshot_work_may_write(const struct snapshot_work *work, struct outcome *r
 /* False with a refusal in ret_end: its QEMU could miss writes of the guest. */
 bool snapshot_work_may_mirror(const struct snapshot_work *work, struct outcome *ret_end);
 /* Pauses the guest, and has it change to the job's image; ret_end gets a failure. */
-void snapshot_work_pivot(struct snapshot_work *work, const char *target, struct outcome *ret_end);
+void snapshot_work_pivot(struct snapshot_work *work, const char *target, const char *from,
+			 const char *to, struct outcome *ret_end);
 /* Once a second; false: it is not yet time. id: of the move or the snapshot. */
 bool snapshot_work_tell_progress(const struct snapshot_work *work, uint64_t id,
 				 const virDomainBlockJobInfo *job);
