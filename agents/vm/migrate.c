@@ -894,6 +894,10 @@ static void run_save(struct request *request, virConnectPtr conn, bool live, str
 	saved_memory_save(conn, guest->uuid, request->body->save->path, live ? &save : NULL,
 			  &guest->cancel, ret);
 	save_watch_end(watch);
+	/* The image may be complete, on a share that was unmounted during the save. */
+	if (ret->code == OUTCOME_ABSENT &&
+	    vm_facts_lacks_mark(request->agent, request->body->save->path))
+		outcome_set(ret, OUTCOME_TIMEOUT, VM_LACKS_MARK, request->body->save->path);
 	if (live)
 		settle_cancel(request, conn, ret);
 }
