@@ -133,14 +133,17 @@ static bool keeper_retires(struct keeper *keeper)
 {
 	_cleanup_(freep) char *link = NULL;
 	pid_t pid;
+	int r;
 
 	if (clock_ms() < keeper->needed_ms + IDLE_MS)
 		return false;
 	keeper->needed_ms = clock_ms();
 	if (qemu_process_find(keeper->uuid, &pid) != -ESRCH)
 		return false;
-	/* The guest may have ended just now. */
-	copy_if_changed(keeper);
+	/* The guest may have ended just now. A change waits for as long as the volume is full. */
+	r = copy_if_changed(keeper);
+	if (r == -ENOSPC || r == -EDQUOT)
+		return false;
 	link = link_path(keeper->uuid);
 	unlink(link);
 	free(steal_ptr(keeper->copy));
@@ -263,7 +266,11 @@ static int keeper_prepare(struct keeper *keeper, const char *directory, bool ran
 		return r;
 	r = copy_if_changed(keeper);
 	/* The volume has this state already, so its being full must not prevent a failover. */
-	return is_fetched && (r == -ENOSPC || r == -EDQUOT) ? 0 : r;
+	if (!is_fetched || (r != -ENOSPC && r != -EDQUOT))
+		return r;
+	keeper->copied = tpm_copies_digest(keeper->local);
+	keeper->behind_ms = 0;
+	return 0;
 }
 
 int tpm_keeper_before_start(const char *uuid, const char *xml, bool ran_elsewhere, char *ret_why,

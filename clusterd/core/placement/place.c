@@ -28,6 +28,7 @@
 #include "messages/cluster.h"
 #include "messages/half_dead.h"
 #include "messages/judge.h"
+#include "messages/surroundings.h"
 #include "messages/survive.h"
 #include "messages/tuning.h"
 #include "messages/vm.h"
@@ -255,6 +256,27 @@ const char *place_taken_over(const struct state *state, const Wire__Vm *vm, char
 	return room;
 }
 
+/* Only the death of the node that has a stopped VM's latest TPM state may cost that state. */
+static const char *tpm_is_elsewhere(const struct state *state, const Wire__Vm *vm,
+				    const Wire__Node *node, char *room, size_t size)
+{
+	const Wire__Node *last = state_node(state, vm->owner ? 0 : host_resource_ran_on(state, vm));
+
+	if (!last || last->id == node->id || last->state != WIRE__NODE__STATE__UP || !last->facts ||
+	    feature_level(state) < FEATURE_FOURTH)
+		return NULL;
+	for (size_t i = 0; i < last->facts->n_guest_faults; i++) {
+		const Wire__GuestFault *fault = last->facts->guest_faults[i];
+
+		if (fault->kind == WIRE__GUEST_FAULT__KIND__TPM_NOT_COPIED &&
+		    strcmp(fault->uuid, vm->uuid) == 0) {
+			snprintf(room, size, MSG_PLACE_OLDER_TPM, last->name, fault->cause);
+			return room;
+		}
+	}
+	return NULL;
+}
+
 const char *place_start_blocked(const struct state *state, uint64_t ready, const Wire__Vm *vm,
 				const Wire__Node *node, char *room, size_t size)
 {
@@ -262,6 +284,8 @@ const char *place_start_blocked(const struct state *state, uint64_t ready, const
 
 	if (!why)
 		why = place_node_lacks(state, ready, vm, node, room, size);
+	if (!why)
+		why = tpm_is_elsewhere(state, vm, node, room, size);
 	return why ? why : needed_files_against(state, vm, NEEDED_TO_START, node, room, size);
 }
 
