@@ -17,6 +17,7 @@
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record_messages.h"
+#include "clusterd/core/vm/host_resources.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
 #include "wire/command.h"
@@ -399,6 +400,17 @@ void apply_vm_close(struct apply *apply, Wire__Vm *vm)
 	record_free(vm);
 }
 
+/* The former definition is the last one that ran, so a VM that has never run has none. */
+static void end_start(const struct apply *apply, Wire__Vm *vm, bool runs)
+{
+	bool has_never_run = !runs && !vm->booted_ms && !host_resource_has_run(vm);
+
+	if (apply_has(apply, FEATURE_UPTIME) && !(has_never_run && apply_has(apply, FEATURE_TRIALS)))
+		vm->booted_ms = apply->command->time_ms;
+	if (has_never_run || (runs && !vm->pending_restart && !vm->parked))
+		apply_former_drop(vm);
+}
+
 void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next)
 {
 	const char *why;
@@ -410,11 +422,8 @@ void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next)
 		apply_broken(apply, vm, why);
 		return;
 	}
-	if (vm->phase == WIRE__VM__PHASE__STARTING && apply_has(apply, FEATURE_UPTIME))
-		vm->booted_ms = apply->command->time_ms;
-	if (vm->phase == WIRE__VM__PHASE__STARTING && next == VM_PHASE_RUN &&
-	    !vm->pending_restart && !vm->parked)
-		apply_former_drop(vm);
+	if (vm->phase == WIRE__VM__PHASE__STARTING)
+		end_start(apply, vm, next == VM_PHASE_RUN);
 	vm_from_op(vm, &op);
 	vm->since_ms = apply->command->time_ms;
 	if (!vm_phase_moving(next))

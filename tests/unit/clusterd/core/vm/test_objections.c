@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "clusterd/core/placement/place.h"
 #include "messages/trial.h"
 #include "messages/way_on.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
+#include "wire/limits.h"
 
 #define WEB(clock)                                                                                 \
 	"<domain type='qemu'><name>web</name><uuid>00000000-0000-4000-8000-000000000049</uuid>"    \
@@ -149,6 +151,46 @@ static void test_edit_during_first_start(void)
 	world_free(world);
 }
 
+static void test_no_way_back_to_what_never_ran(void)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, FEATURE_TRIALS);
+	for (unsigned node = 1; node <= 3; node++)
+		world_fail_starts(world, node, "it does not start");
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add", json_pack("{s:s}", "xml", WEB("utc"))), "");
+	world_settle(world, 5000);
+	set_power(world, WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(change(world, WEB("localtime")), "");
+	REFUSED(change(world, NULL), MSG_VM_NO_EDIT_WAITS);
+	world_free(world);
+}
+
+static void test_latest_tpm_state(void)
+{
+	struct world *world = world_with_web(FEATURE_FOURTH);
+	Wire__GuestFault fault = WIRE__GUEST_FAULT__INIT, *faults = &fault;
+	Wire__NodeFacts *facts;
+	const struct state *state;
+	char room[WIRE_TEXT_MAX];
+
+	set_power(world, WIRE__VM__WANTED__STOPPED);
+	state = core_state(world_core(world, 1));
+	facts = state_node(state, 1)->facts;
+	fault.uuid = world_vm(world, "web")->uuid;
+	facts->guest_faults = &faults;
+	facts->n_guest_faults = 1;
+	for (unsigned node = 1; node <= 2; node++)
+		CU_ASSERT_EQUAL(!place_start_blocked(state, 7, world_vm(world, "web"),
+						     state_node(state, node), room, sizeof(room)),
+				node == 1);
+	facts->guest_faults = NULL;
+	facts->n_guest_faults = 0;
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/objections", { "failover", test_failover },
 	  { "arrival", test_arrival }, { "former", test_former },
-	  { "edit during first start", test_edit_during_first_start })
+	  { "edit during first start", test_edit_during_first_start },
+	  { "no way back to what never ran", test_no_way_back_to_what_never_ran },
+	  { "latest TPM state", test_latest_tpm_state })
