@@ -144,6 +144,8 @@ static const char *judge_disk(const Wire__Disk *disk, const char *path, const ch
 		file = !S_ISBLK(st.st_mode);
 	if (!path || (!file && !pool && strcmp(disk->kind, "block") != 0))
 		return "is of a type that two nodes cannot use at once";
+	if (file && stat(path, &st) < 0 && errno == ENOENT)
+		return "is missing on this node, and QEMU hands over only a file that it finds";
 	if (file && !is_shared_fs(path) && !lies_on_shared_path(path, paths, n))
 		return "is not on a volume that is declared shared";
 	return skips_page_cache(disk) || disk->shareable ? NULL : cached;
