@@ -516,6 +516,18 @@ static uint32_t drained_source(const struct core *core, const Wire__Vm *vm)
 	return vm->last_node;
 }
 
+/* After a long wait for an untried node, the others get another try; 0: none does now. */
+static uint32_t node_for_late_restore(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	char why[900];
+
+	if (!vm->tried_nodes || vm->cold_start_on_lost_save || !waits_for_restore(core, vm) ||
+	    !leader_lasted(core, watch_vm(core, vm)->since_ms, UNTRIED_NODE_WAIT_MS, update))
+		return 0;
+	return place_one(core->state, &core->loads, core->standing.ready_nodes, vm, 0, why,
+			 sizeof(why));
+}
+
 /* A saved VM goes where it was sent, else back, else anywhere that has not failed. */
 static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *update)
 {
@@ -542,6 +554,8 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	node = place_one(core->state, &core->loads, ready, vm, vm->tried_nodes, why, sizeof(why));
 	if (!node)
 		node = drained_source(core, vm);
+	if (!node)
+		node = node_for_late_restore(core, vm, update);
 	if (node)
 		propose_on(core, vm, WIRE__VM__PHASE__RESTORING, node, not_there, update);
 	else if (vm->tried_nodes && (vm->cold_start_on_lost_save || !waits_for_restore(core, vm)))

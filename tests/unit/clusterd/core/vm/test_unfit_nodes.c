@@ -163,6 +163,26 @@ static void test_not_given_up(void)
 	world_free(world);
 }
 
+/* The lock outlasts the restores on both nodes that are there. */
+static void test_restored_later(void)
+{
+	struct world *world = new_world(FEATURE_SECOND);
+
+	world_kill_node(world, 3);
+	world_settle(world, 10000);
+	for (unsigned node = 1; node <= 2; node++)
+		world_fail_restores(world, node, "its disk is locked");
+	world_move(world, "a", 2, WIRE__VM_MOVE__HOW__QUICK);
+	world_settle(world, 60000);
+	for (unsigned node = 1; node <= 2; node++)
+		world_fail_restores(world, node, NULL);
+	world_settle(world, 200000);
+	CU_ASSERT_EQUAL(world_vm(world, "a")->phase, WIRE__VM__PHASE__SAVED);
+	world_settle(world, 60000);
+	CU_ASSERT(world_runs(world, "a"));
+	world_free(world);
+}
+
 static void set_placement(struct world *world, const char *node, const char *value)
 {
 	Wire__Command command = WIRE__COMMAND__INIT;
@@ -262,4 +282,5 @@ UNIT_MAIN("clusterd/core/vm/unfit_nodes", { "only_one_failed", test_only_one_fai
 	  { "libvirt_restarts", test_libvirt_restarts }, { "next_node", test_next_node },
 	  { "long_reason", test_long_reason }, { "node_is_back", test_node_is_back },
 	  { "node_has_changed", test_node_has_changed },
-	  { "asked_for_again", test_asked_for_again }, { "not_given_up", test_not_given_up })
+	  { "asked_for_again", test_asked_for_again }, { "not_given_up", test_not_given_up },
+	  { "restored_later", test_restored_later })
