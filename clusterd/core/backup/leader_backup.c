@@ -15,6 +15,8 @@
 #include "clusterd/core/vm/disk_pause.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "messages/backup.h"
+#include "messages/cluster.h"
+#include "messages/message.h"
 #include "messages/way_on.h"
 #include "migrate/phase.h"
 #include "wire/limits.h"
@@ -302,7 +304,8 @@ static bool give_up_on_vm(const struct backup_places *places, const Wire__Vm *vm
 	if (!is_held || watched->held_job != job->id)
 		watched->held_ms = core->now_ms;
 	watched->held_job = is_held ? job->id : 0;
-	if (is_held && job->state == BACKUP_STATE(WAITING) && vm_awaits_untried_node(vm))
+	if (is_held && vm_is_to_start(vm) && message_is(vm->detail, MSG_PLACE_NONE) &&
+	    leader_lasted(core, watched->held_ms, NODE_PATIENCE_MS, places->update))
 		why = mem_printf(MSG_BACKUP_VM_HAS_NO_NODE, vm->name, vm->name, vm->detail);
 	else if (is_held && leader_lasted(core, watched->held_ms, VM_PATIENCE_MS, places->update))
 		why = mem_printf(MSG_BACKUP_VM_HOLDS, VM_PATIENCE_MS / MINUTE_MS, vm->name);
