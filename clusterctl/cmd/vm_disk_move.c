@@ -242,6 +242,7 @@ static void add_plan_steps(const struct disk_move *move, json_t *verdict)
 	json_object_set_new(verdict, "steps", steps);
 }
 
+/* An image may be built on the disk that the VM has left, but not on a copy that has failed. */
 static void drop_left_device(struct ctl *ctl, const struct disk_move *move, const char *path,
 			     bool is_over)
 {
@@ -252,12 +253,13 @@ static void drop_left_device(struct ctl *ctl, const struct disk_move *move, cons
 
 	if (!name)
 		return;
-	if (is_over && !content_may_drop(ctl, volume, name, &error))
-		ctl_say("%s is kept: %s", path, error.text);
-	else if (is_over && volume_disk_drop(ctl, volume, name, &error))
-		return;
-	ctl_say("Once the VM no longer uses %s, delete it with clusterctl volume set %s drop=%s",
-		path, volume, name);
+	if (is_over && field_is(move->disk, "source", path) &&
+	    !content_may_drop(ctl, volume, name, &error))
+		ctl_say("The old disk %s is kept: %s\nTo delete it later, run clusterctl volume set "
+			"%s drop=%s", path, error.text, volume, name);
+	else if (!is_over || !volume_disk_drop(ctl, volume, name, &error))
+		ctl_say("Once the VM no longer uses %s, delete it with clusterctl volume set %s "
+			"drop=%s", path, volume, name);
 }
 
 /* True also if the definition cannot be read, which asks for less space. */
@@ -336,8 +338,6 @@ static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, in
 		       !json_is_object(json_object_get(vm, "disk_move"));
 
 	now = field_text(find_moving_disk(vm, move->target), "source");
-	if (!is_over || strcmp(now, from) != 0)
-		drop_left_device(ctl, move, from, is_over);
 	if (move->device.n && (!is_over || strcmp(now, from) == 0))
 		drop_left_device(ctl, move, move->device.disks[0].path, is_over);
 	if (is_over && strcmp(now, from) != 0)
@@ -348,6 +348,9 @@ static void disk_move_clean_up(struct ctl *ctl, const struct disk_move *move, in
 		ctl_say("Warning: the new image may be allocated only as the guest writes to it. "
 			"Its space is not reserved, because this command is not waiting for the "
 			"move to finish.");
+	/* This comes last, because a volume that hangs ends the command there. */
+	if (!is_over || strcmp(now, from) != 0)
+		drop_left_device(ctl, move, from, is_over);
 	ctl_error_free(&error);
 	json_decref(vm);
 }
