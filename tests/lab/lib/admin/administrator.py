@@ -99,7 +99,7 @@ class Administrator:
         known, shape = self.world.known(), self.world.shape
         kinds = [kind for name, kind in KINDS.items() if (name in known or name not in COMMANDS) and shape in (kind.shapes or [shape])]
         weights = [kind.weight * random.Random(f"{seed} {number // SEASON} {kind.command}").choice([0.3, 0.3, 0.7, 0.7, 3])
-                   / (1 + self.rarer[kind.command]) * self.favour(kind) for kind in kinds]
+                   / 3 ** min(self.rarer[kind.command], 5) * self.favour(kind) for kind in kinds]
         last = beside or (self.turns[-1].steps[-1] if self.turns else None)
         vm = last and (last.args.get("new") or last.vm) if chance.random() < (0.8 if beside else 0.6) else None
         for _ in range(1000):

@@ -248,7 +248,7 @@ class Judge:
     def is_unforeseeable(self, step):
         """No plan knows when the space ends, or whether the line works. A measurement needs a guest that runs."""
         if "it would wait" in step.plan.text or "must check whether the VM is running there" in step.plan.text:
-            return bool(re.search("started as soon as (that is )?possible", step.answer.text))  # the plan has said so
+            return bool(re.search("started as soon as (that is )?possible|wanted state: is waiting", step.answer.text))  # as planned
         unchecked = re.search(r"this is true only if \S+ has (\S+),", step.plan.text)
         if step.is_refused_by_node(self.before) or unchecked and f"has no {unchecked[1]}" in step.answer.text:
             return True

@@ -40,7 +40,7 @@ class UntidyAdministrator(Administrator):
         if not fault:
             return True
         # These steps wait for all nodes, or for a quorum that a second failure would cost.
-        if isinstance(step, (events.Rekey, cluster_steps.NodeRemove)):
+        if isinstance(step, cluster_steps.NodeRemove) or isinstance(step, events.Rekey) and fault.is_mute:
             return False
         if isinstance(step, events.NodeDies) and fault.is_mute:
             return step.args["node"] == fault.node and fault.can_die
@@ -55,6 +55,8 @@ class UntidyAdministrator(Administrator):
         struck.update(*(step.given for step in turn.steps if isinstance(step, node_steps.TwoNodesLeave)))
         world.near.via = next(node for node in (NODES[0], NODES[2], NODES[1]) if node not in struck)
         world.subjects, world.given_way, world.desk = [step.vm for step in turn.steps], [], None
+        world.running = {vm["name"] for vm in self.look.vms.values() if vm["state"] == "running"} - {
+            step.vm for step in turn.steps if "state" in step.changes}
         if turn.steps[0].number % 2 and all(isinstance(step, TYPED_ANYWHERE) for step in turn.steps):
             world.desk = next((fault.node for fault in self.look.faults if isinstance(fault, MountIsMissing)), None)
         if world.desk:

@@ -32,7 +32,9 @@ class UntidyJudge(Judge):
     def mount_points_stay_empty(self) -> None:
         for node in NODES:
             for file in self.world.near.here(MountIsMissing.EMPTY, node).rglob("*"):
-                if file.is_file() and file.stat().st_size and not any(part.startswith(".") for part in file.parts):
+                # Locks, heartbeats and probes are hidden files, and hold nothing that could be lost.
+                is_data = not file.name.startswith(".") and (".clusterd" not in file.parts or {"tpm", "state"} & set(file.parts[-3:]))
+                if file.is_file() and file.stat().st_size and is_data:
                     raise Finding("data", f"{file.name} was written to the system disk of {node} in place of a volume; {self.said}")
 
     def memory_fits_its_cpu(self) -> None:

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from .world import UntidyWorld
 
 NOTICE_S = 60
+REMEDY = re.compile(r"clusterctl |systemctl |journalctl |mount (it|the)|clusterd was stopped there")
 # These features can be taken from a CPU.
 FEATURES = ["avx2", "aes"]
 
@@ -31,6 +32,7 @@ class UntidyLook(Look):
         self.faults, self.lacks = list(world.lasting()), dict(world.lacks)
         self.damaged, self.documents = set(world.damaged), dict(world.documents)
         self.mute = {fault.node for fault in self.faults if fault.is_mute}
+        self.undoubted: set[str] = set()
         self.untold: list[str] = []  # what the cluster has failed to say in time
         super().__init__(world, [*away, *(fault.node for fault in self.faults if fault.cause or isinstance(fault, NodeIsOff))])
         if self.status["cluster"]["feature_level"] < LEVEL:
@@ -48,6 +50,8 @@ class UntidyLook(Look):
     def at_record(self, record: dict, name: str, halt: object) -> None:
         """A guest on a node that cannot tell of it is held to the last word about it."""
         if record["phase"] == "run" and record["owner_name"] in self.mute:
+            if record["state"] == "running" and not record.get("doubt"):
+                self.undoubted.add(record["uuid"])
             if record["state"] == "unknown":
                 record["state"] = "running" if record["seen"] == "active" else "paused"
             if record["seen_reason"] == "unresponsive":
@@ -61,8 +65,11 @@ class UntidyLook(Look):
         problems = [f"{problem['key']}: {problem['text']}" for problem in world.near.ask(do="problems")]
         untold = [f"{vm['name']} counts as protected" for key, vm in self.vms.items()
                   if fault.is_blind and vm["node"] == fault.node and self.is_protected(key)]
-        if not self.is_unused(fault) and not any(fault.node in text and re.search(fault.cause, text) for text in problems):
-            untold.append(f"status names no cause among {problems}")
+        untold += [f"{vm['name']} is shown as running without a doubt" for key, vm in self.vms.items()
+                   if fault.is_blind and vm["node"] == fault.node and key in self.undoubted]
+        named = [text for text in problems if fault.node in text and re.search(fault.cause, text)]
+        if not self.is_unused(fault) and not any(map(REMEDY.search, named)):
+            untold.append(f"status names no {'remedy' if named else 'cause'} among {problems}")
         if untold and time.monotonic() < fault.since + NOTICE_S:
             raise Unnoticed(f"{fault}: {untold[0]}", is_work=True)
         self.untold += [f"{time.monotonic() - fault.since:.0f} s after {fault}, {text}" for text in untold]

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Where a VM could certainly run, by what the administrator knows of the lab. In doubt, there is no place."""
+import re
 from typing import TYPE_CHECKING
 
 from ..site import OTHER_BRIDGE
 from ..world import SETTINGS
-from .faults import PortsAreRejected
+from .faults import Fault, MountIsMissing, PortsAreRejected
 from .slips import slips_of
 
 if TYPE_CHECKING:
@@ -36,11 +37,18 @@ def group_of(look: "UntidyLook", key: str) -> list[str]:
             if other == key or label and vm["together"] == label and (vm["node"] or vm["wanted"] != "stopped")]
 
 
+def keeps_away(look: "UntidyLook", fault: Fault, key: str, is_moving: bool) -> bool:
+    if isinstance(fault, MountIsMissing):
+        return any(look.sites[key].volume_of(file) in fault.what for file in look.files_of(key)) or fault.what != ["store"] and (
+            "<tpm" in look.records[key]["xml"] or "<nvram" in look.records[key]["xml"])
+    return is_moving or not isinstance(fault, PortsAreRejected)
+
+
 def takes(look: "UntidyLook", node: dict, key: str, is_moving: bool) -> bool:
     vm, name = look.vms[key], node["name"]
     if node["drained"] or node["state"] != "up" or node["id"] not in (vm["possible_owners"] or [node["id"]]):
         return False
-    if any(fault.node == name and (is_moving or not isinstance(fault, PortsAreRejected)) for fault in look.faults):
+    if any(fault.node == name and keeps_away(look, fault, key, is_moving) for fault in look.faults):
         return False
     if look.lacks[name] or vm["vcpus"] > node["facts"]["cpus"]:
         return False
@@ -54,25 +62,26 @@ def places_for(look: "UntidyLook", group: list[str], is_moving: bool) -> list[st
     return [node["name"] for node in look.nodes if all(takes(look, node, key, is_moving) for key in group)]
 
 
-def pauses_between_tries(look: "UntidyLook", key: str) -> bool:
-    """doc/troubleshooting.md gives the pause of a VM that has failed on all nodes which can take it now."""
+def rests_from(look: "UntidyLook", key: str, node: str) -> bool:
+    """doc/troubleshooting.md gives the pause before a VM that has used up its tries goes again where it has failed."""
     record = look.records[key]
-    return record["tries"] >= int(SETTINGS["restart.tries_total"]) and look.at_ms < record["since_ms"] + LONG_PAUSE_S * 1000 and any(
-        not record["tried_nodes"] >> node["id"] - 1 & 1 and node["id"] in (record["possible_owners"] or [node["id"]])
-        and not takes(look, node, key, False) for node in look.nodes)
+    return record["tries"] >= int(SETTINGS["restart.tries_total"]) and look.at_ms < record["since_ms"] + LONG_PAUSE_S * 1000 \
+        and bool(re.search(f"{node} was (already tried|tried already)", record["detail"]))
 
 
 def places_to_start(look: "UntidyLook", key: str) -> list[str]:
     group = group_of(look, key)
     taken = {look.vms[other]["node"] for other in group} - {""}
-    if any(look.vms[other]["state"] in ("saved", "failed") or pauses_between_tries(look, other) for other in group):
+    if any(look.vms[other]["state"] in ("saved", "failed") for other in group):
         return []
-    return [node for node in places_for(look, group, False) if taken <= {node}]
+    return [node for node in places_for(look, group, False)
+            if taken <= {node} and not any(rests_from(look, other, node) for other in group)]
 
 
 def places_to_leave_for(look: "UntidyLook", key: str) -> list[str]:
     group, source = group_of(look, key), look.vms[key]["node"]
-    if any(fault.node == source and not isinstance(fault, PortsAreRejected) for fault in look.faults):
+    faults = [fault for fault in look.faults if fault.node == source]
+    if any(fault.is_mute or keeps_away(look, fault, other, False) for fault in faults for other in group):
         return []
     if any((vm["node"], vm["state"]) != (source, "running") or vm["drain"] not in ("live", "quick") for vm in map(look.vms.get, group)):
         return []

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 
 from ..site import BRIDGE, OTHER_BRIDGE
 from ..step import Step
-from .faults import DiskHangs, DisksAreLocked, Fault, MountIsMissing
+from .faults import DaemonIsStopped, DiskHangs, DiskIsReadOnly, DisksAreLocked, Fault, MountIsMissing, NodeIsOff
 from .look import UntidyLook
 
 OF_NODE = r"\b(n\d) (?:cannot take \S+: it )?"
@@ -23,7 +23,12 @@ def node_of(look: UntidyLook, name: str) -> str:
 
 
 def lacks_volume(look: UntidyLook, _: Step, node: str, volume: str) -> bool:
-    return has_fault(look, node, MountIsMissing) or node in look.mute or look.cluster["volumes"].get(volume) != "online"
+    is_unmounted = any(isinstance(fault, MountIsMissing) and (fault.node, fault.what) == (node, [volume]) for fault in look.faults)
+    return is_unmounted or node in look.mute or look.cluster["volumes"].get(volume) != "online"
+
+
+def is_down(look: UntidyLook, _: Step, node: str) -> bool:
+    return any(has_fault(look, node, kind) for kind in (DaemonIsStopped, DiskHangs, DiskIsReadOnly, NodeIsOff))
 
 
 def is_no_owner(look: UntidyLook, step: Step, node: str) -> bool:
@@ -47,11 +52,12 @@ def was_on_no_volume(look: UntidyLook, step: Step, _: str) -> bool:
 
 
 REASONS: list[tuple[str, Callable[..., object]]] = [
-    (OF_NODE + "is not up", lambda look, _, node: node in look.mute),
+    (OF_NODE + "is not up", is_down),
     (OF_NODE + r"(?:is drained|takes no VMs \(placement)", lambda look, step, node: node in look.cluster["drained"] or step.has(node)),
     (OF_NODE + "has no working libvirt", lambda look, _, node: node in look.mute),
     (OF_NODE + "has a system disk that hangs", lambda look, _, node: has_fault(look, node, DiskHangs)),
     (OF_NODE + r"(?:cannot access|does not reach) volume (\w+)", lacks_volume),
+    (r"volume (\w+) lacks its mark on the source node (n\d)", lambda look, step, volume, node: lacks_volume(look, step, node, volume)),
     (OF_NODE + r"has no bridge '(\w+)'", lacks_bridge),
     (OF_NODE + "is not among (?:its|the VM's) owners", is_no_owner),
     (OF_NODE + r"(?:does not host|does not have) (\w+) \(together", lambda look, _, node, name: node_of(look, name) != node),

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The untidy lab: its lasting faults, what the administrator remembers of it, and when a wait ends in a repair."""
 import contextlib
+import os
 import re
 import threading
 import time
@@ -8,9 +9,10 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from ..events import quietly
+from ..finding import Finding
 from ..look import Unrest
 from ..world import NODES, Answer, World
-from .faults import Fault, NodeIsOff
+from .faults import Fault, MountIsMissing, NodeIsOff
 from .look import Unnoticed, UntidyLook
 from .site import UntidySite
 
@@ -27,6 +29,7 @@ class UntidyWorld(World):
         self.given_way: list[Fault] = []  # the faults that were repaired in this turn because they held it up
         self.repairing = threading.RLock()
         self.subjects: list[str | None] = []  # the VM of each step of the turn
+        self.running: set[str] = set()  # the guests that ran before the turn, and that none of its steps pauses
         self.desk: str | None = None  # the node on which the commands of the turn are typed, if not the usual one
         self.lacks: dict[str, set[str]] = {node: set() for node in NODES}  # the features that each CPU has lost
         self.features: dict[str, set[str]] = {}  # by a guest's boot, those of them that it uses
@@ -116,7 +119,9 @@ class UntidyWorld(World):
             return list(self.faults)
         ids = [record["owner"], record["from"], record["to"], *(holder["node"] for holder in record["maybe"])]
         nodes = {*(f"n{number}" for number in ids), *record["not_looked"]}
-        return [fault for fault in self.faults if not fault.node or fault.node in nodes]
+        folders = {os.path.dirname(disk["source"]) for disk in record["essence"]["disks"]}
+        return [fault for fault in self.faults if fault.node in nodes or not fault.node and (
+            record["together"] or folders & set(map(os.path.dirname, fault.what)))]
 
     def give_way(self, faults: list[Fault]) -> None:
         with self.repairing:
@@ -131,8 +136,19 @@ class UntidyWorld(World):
         if waited_s < HELD_UP_S or unrest.rule == "stuck":
             return False
         faults = self.holding_up(unrest.vm)
+        if faults and not any(fault.is_mute for fault in faults):
+            if not unrest.is_work and unrest.rule != "rest":
+                return False
+            self.guests_go_on()
         self.give_way(faults)
         return bool(faults)
+
+    def guests_go_on(self) -> None:
+        """A repair must not hide that a missing mount has paused a guest."""
+        for guest in self.near.running() if not self.troubles()["full"] else ():
+            if guest.state == "paused" and guest.name in self.running and any(
+                    isinstance(fault, MountIsMissing) and fault.node == guest.node for fault in self.faults):
+                raise Finding("running", f"{guest.name} is paused on {guest.node}, which lacks a mount", guest.name)
 
     @contextlib.contextmanager
     def impatiently(self) -> Iterator[None]:

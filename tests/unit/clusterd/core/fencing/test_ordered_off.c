@@ -251,12 +251,12 @@ static void test_half_dead_in_postcopy(void)
 }
 
 /*
- * The leader or the caller of the BMC dies at each step of the power-off. If that is before the
- * call, the device is suspected of having hit that node, and the guest stays where it is.
+ * The leader or the caller of the BMC dies at each step of the power-off. If that is early, the
+ * device is suspected of having hit that node. It is then not called, or its answer frees no VM.
  */
 static void test_half_dead_loses_helper(void)
 {
-	unsigned spared = 0;
+	unsigned spared = 0, restarted = 0;
 
 	for (unsigned turn = 0; turn < 2 * 12; turn++) {
 		struct world *world = begin(5, 5);
@@ -271,12 +271,14 @@ static void test_half_dead_loses_helper(void)
 			world_step(world);
 		world_kill_node(world, 1 + turn % 2);
 		pass(world, 600000);
-		CU_ASSERT(world_runs(world, "web"));
+		CU_ASSERT(world_runs(world, "web") ||
+			  !node_proving_device(core_state(world_core(world, 3)), 5));
 		CU_ASSERT_EQUAL(world_runs(world, "web") == 5, world_has_power(world, 5));
 		spared += world_has_power(world, 5);
+		restarted += world_runs(world, "web") && !world_has_power(world, 5);
 		world_free(world);
 	}
-	CU_ASSERT(spared > 0 && spared < 12);
+	CU_ASSERT(spared > 0 && restarted > 0);
 }
 
 static void report_linked_disk(struct world *world, const char *vm)
