@@ -283,8 +283,7 @@ static void set_connected(struct agent *agent, bool connected, const char *why)
 	before = agent->connected;
 	agent->connected = connected;
 	agent->life += connected;
-	snprintf(agent->why, sizeof(agent->why), "libvirtd is not responding at %.100s: %.150s",
-		 agent->uri, why);
+	snprintf(agent->why, sizeof(agent->why), VM_LIBVIRT_IS_SILENT, agent->uri, why);
 	pthread_mutex_unlock(&agent->lock);
 	if (before || connected)
 		guest_queue_all(agent, (struct guest_look){ .forced = connected });

@@ -54,9 +54,7 @@ int agent_connect(struct agent *agent, struct libvirt_connection *link, virConne
 	if (!connected)
 		return -ENOTCONN;
 	if (connection_get(link, ret_conn) < 0) {
-		snprintf(why, VM_WHY_SIZE,
-			 "libvirtd is not responding at %.100s: %.150s", agent->uri,
-			 connection_error());
+		snprintf(why, VM_WHY_SIZE, VM_LIBVIRT_IS_SILENT, agent->uri, connection_error());
 		return -ENOTCONN;
 	}
 	return 0;

@@ -45,6 +45,8 @@ enum {
 	VM_WHY_SIZE = 300,
 	VM_LOOK_MS = 30000, /* a look that takes longer is stuck */
 };
+#define VM_LIBVIRT_IS_SILENT \
+	"libvirtd is not responding at %.60s, and may need systemctl restart libvirtd: %.150s"
 
 /* The events of a move away from here; they decide the hand-over. */
 struct vm_move {
