@@ -94,6 +94,10 @@ static void tell_definition(struct vm_context *context)
 		note_agreement(local, vm->generation);
 		return;
 	}
+	/* A guest that has booted elsewhere has nothing new, and may lack a later edit's notes. */
+	if (!assumed && local->live->digest == known->digest && vm->booted_ms &&
+	    vm->booted_ms < vm->since_ms)
+		note_agreement(local, vm->generation);
 	if (told_lately(context))
 		return;
 	local->live_ms = context->core->now_ms;
