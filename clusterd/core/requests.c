@@ -20,11 +20,13 @@
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/stuck_move.h"
 #include "clusterd/core/volume/stale_image.h"
+#include "clusterd/core/volume/volume.h"
 #include "clusterd/core/vm/snapshot/revert_place.h"
 #include "messages/cluster.h"
 #include "messages/half_dead.h"
 #include "messages/spec.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 #include "messages/way_on.h"
 #include "wire/command.h"
 #include "wire/message.h"
@@ -168,6 +170,25 @@ static Wire__Verdict__Code prepare_backup(struct core *core, const Wire__BackupA
 		return WIRE__VERDICT__CODE__OK;
 	record_linef(why, size, MSG_BACKUP_VM_HAS_NO_NODE, vm->name, vm->name, no_place);
 	return WIRE__VERDICT__CODE__NO_CAPACITY;
+}
+
+static Wire__Verdict__Code prepare_snapshot(struct core *core, const Wire__SnapshotAsk *ask,
+					    char *why, size_t size)
+{
+	const Wire__Vm *vm = state_vm_named(core->state, ask->name);
+	const char *volume = vm && ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE
+				     ? volume_unmarked_on_owner(core->state, vm)
+				     : NULL;
+
+	if (volume) {
+		record_linef(why, size, MSG_SNAPSHOT_OWNER_UNMARKED, vm->name, volume,
+			     node_name(core->state, vm->owner), volume);
+		return WIRE__VERDICT__CODE__NOT_READY;
+	}
+	return revert_has_place(core->state, &core->loads, core->standing.ready_nodes, ask, why,
+				size)
+		       ? WIRE__VERDICT__CODE__OK
+		       : WIRE__VERDICT__CODE__NO_CAPACITY;
 }
 
 /*
@@ -330,10 +351,7 @@ static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *com
 			       ? WIRE__VERDICT__CODE__OK
 			       : WIRE__VERDICT__CODE__NO_CAPACITY;
 	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
-		return revert_has_place(core->state, &core->loads, core->standing.ready_nodes,
-					command->snapshot_ask, why, size)
-			       ? WIRE__VERDICT__CODE__OK
-			       : WIRE__VERDICT__CODE__NO_CAPACITY;
+		return prepare_snapshot(core, command->snapshot_ask, why, size);
 	case WIRE__COMMAND__BODY_BACKUP_ASK:
 		return prepare_backup(core, command->backup_ask, why, size);
 	case WIRE__COMMAND__BODY_FENCE_TEST:

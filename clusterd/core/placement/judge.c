@@ -89,24 +89,6 @@ static bool would_stay_saved(const struct state *state, enum judge_way way)
 	return way == JUDGE_BY_SAVING && state_cluster(state) && state_cluster(state)->halt;
 }
 
-/* QEMU opens a disk again by its path in order to hand it over. NULL: no mark is missing. */
-static const char *unmarked_volume(const struct state *state, const Wire__Vm *vm,
-				   const Wire__NodeFacts *facts)
-{
-	const Wire__Essence *runs = vm_in_force(vm);
-
-	for (size_t i = 0; facts->n_unmarked_volumes && runs && i < runs->n_disks; i++) {
-		const Wire__Volume *volume = volume_of_path(state, runs->disks[i]->source);
-
-		if (!volume || runs->disks[i]->cdrom)
-			continue;
-		for (size_t k = 0; k < facts->n_unmarked_volumes; k++)
-			if (strcmp(facts->unmarked_volumes[k], volume->name) == 0)
-				return volume->name;
-	}
-	return NULL;
-}
-
 static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, enum judge_way way,
 			       uint32_t to, char *room, size_t size)
 {
@@ -129,7 +111,8 @@ static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, en
 		record_linef(room, size, MSG_JUDGE_UNRESPONSIVE, vm->name);
 	else if (would_stay_saved(judge->state, way))
 		record_linef(room, size, MSG_JUDGE_NO_RESTORE_IN_HALT);
-	else if ((volume = unmarked_volume(judge->state, vm, owner->facts)))
+	else if ((volume = volume_unmarked_on_owner(judge->state, vm)))
+		/* QEMU opens a disk again by its path in order to hand it over. */
 		record_linef(room, size, MSG_JUDGE_SOURCE_UNMARKED, volume, owner->name);
 	else if (way == JUDGE_LIVE &&
 		 network_blocked(judge->state, vm->owner, to, why, sizeof(why)))

@@ -37,6 +37,26 @@ bool volume_is_mounted(const Wire__Volume *volume)
 	return kind && kind->mounted;
 }
 
+const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Node *owner = state_node(state, vm->owner);
+	const Wire__NodeFacts *facts = owner ? owner->facts : NULL;
+	const Wire__Essence *runs = vm_in_force(vm);
+
+	if (!facts || !facts->n_unmarked_volumes || !runs || vm->phase != WIRE__VM__PHASE__RUN)
+		return NULL;
+	for (size_t i = 0; i < runs->n_disks; i++) {
+		const Wire__Volume *volume = volume_of_path(state, runs->disks[i]->source);
+
+		if (!volume || runs->disks[i]->cdrom)
+			continue;
+		for (size_t k = 0; k < facts->n_unmarked_volumes; k++)
+			if (strcmp(facts->unmarked_volumes[k], volume->name) == 0)
+				return volume->name;
+	}
+	return NULL;
+}
+
 struct volume_iscsi volume_iscsi_of(const Wire__Volume *volume)
 {
 	const Wire__Iscsi *iscsi = volume->iscsi;
