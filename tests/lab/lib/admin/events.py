@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What guests and the surroundings do, and the commands that only follow the death of a node."""
 import contextlib
+import copy
 import time
 
 from campaign_faults import let_go
 
 from . import inside
 from .finding import Finding
-from .guests import FIRST_BLOCK, Silent
+from .guests import BLOCKS_AT_ONCE, FIRST_BLOCK, Silent
 from .look import replicas_of
 from .model import BLOCKS_IN_MIB
 from .step import LIFE, Step, runs
@@ -60,6 +61,16 @@ class Write(InGuest):
             model.write(before.key(self.vm), self.args["target"], self.args["block"], self.args["count"], self.number)
         elif self.is_tried:
             model.doubt(self.args["target"], self.args["block"], self.args["count"], self.number)
+
+    def halves(self):
+        """The servant makes several requests of a long write."""
+        def part(start, count):
+            other = copy.copy(self)
+            other.args = {**self.args, "block": self.args["block"] + start, "count": count}
+            return other
+
+        count = self.args["count"] if self.answer.status == 0 else 0
+        return [(part(0, cut), part(cut, count - cut)) for cut in range(BLOCKS_AT_ONCE, count, BLOCKS_AT_ONCE)]
 
     def judge_failure(self, before):
         if self.has_refused:

@@ -16,6 +16,7 @@ from .finding import Finding
 BLOCK = 4096
 # The guest's program and its canary are in the first blocks of its first disk, so those of no disk are compared.
 FIRST_BLOCK = 5
+BLOCKS_AT_ONCE = 64  # in one request of the servant
 MIXED = 0xffffffff
 ANSWER_S = 30
 ORDERS = "lab.orders"

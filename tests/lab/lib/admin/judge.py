@@ -33,8 +33,14 @@ def said_by(steps):
 
 def learnt(model, steps, before, after):
     """Two steps at once may have taken effect in either order, and one that failed may have taken effect."""
-    results = []
-    for order in itertools.permutations(steps):
+    results, moments = [], [model]
+    orders = list(itertools.permutations(steps))
+    for step, other in itertools.permutations(steps, 2):
+        for head, tail in step.halves():
+            orders.append((head, other, tail))
+            moments.append(model.copy())
+            head.learn(moments[-1], before, after)
+    for order in orders:
         result = model.copy()
         for step in order:
             if has_acted(step):
@@ -47,17 +53,17 @@ def learnt(model, steps, before, after):
         results.append(result)
     for key, disks in (pair for other in results[1:] for pair in other.disks.items()):
         results[0].include(key, disks)
-    learn_points(results[0], model, before, after)
+    learn_points(results[0], moments, before, after)
     return results[0]
 
 
-def learn_points(model, earlier, before, after):
+def learn_points(model, moments, before, after):
     """A new restore point shows its VM at some moment of the turn. One that a peer sends is known from that peer."""
     for key, points in after.points.items():
         for name in (name for name in points if (bare(key), name) not in model.disks):
             is_sent = points[name].get("received", key not in before.vms or before.vms[key]["site"] == "away")
             source = twin(key) if is_sent and twin(key) in model.disks else key
-            for moment in (earlier, model):
+            for moment in (*moments, model):
                 model.include((bare(key), name), moment.of(source))
             was, now = before.vms.get(source), after.vms.get(source)
             if was and now and not before.records[source]["pending_restart"] and all(

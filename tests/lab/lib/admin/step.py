@@ -145,6 +145,10 @@ class Step:
         return "live-migrated here while paused" in self.answer.text or "it came here paused" in self.answer.text or \
             "backing file" in self.answer.text and not (before.record(self.vm) or {}).get("chain_last")
 
+    def halves(self):
+        """The pairs of steps into which it falls if another step comes in between."""
+        return []
+
     def has(self, word):
         return word in self.given
 
