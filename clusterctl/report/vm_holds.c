@@ -81,13 +81,17 @@ static void note_disk_move(json_t *notes, const json_t *vm, const json_t *move)
 
 void vm_holds_explain(json_t *notes, const json_t *vm, const json_t *vms)
 {
-	const json_t *snapshot;
+	const json_t *snapshot, *node;
 	size_t i;
 
 	if (field_true(vm, "is_template")) {
 		NOTE("This VM is a template and never starts: see clusterctl vm clone");
 		note_clones(notes, vm, vms);
 	}
+	json_array_foreach(json_object_get(vm, "cannot_look"), i, node)
+		NOTE("A start waits until %s has checked that the VM is not running there, and it "
+		     "cannot do that at present: see clusterctl node show %s",
+		     json_string_value(node) ?: "", json_string_value(node) ?: "");
 	if (json_is_object(json_object_get(vm, "disk_move")))
 		note_disk_move(notes, vm, json_object_get(vm, "disk_move"));
 	else if (field_true(vm, "parked"))

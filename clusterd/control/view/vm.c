@@ -21,6 +21,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/revision.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/hardware.h"
@@ -69,17 +70,26 @@ static json_t *view_vm_detail(const struct view *view)
 	return view_text(detail);
 }
 
-/* The names of nodes that may run it for all that is known, and have yet to look. */
-static json_t *view_vm_not_looked(const struct view *view)
+static json_t *view_vm_node_names(const struct view *view, uint64_t nodes)
 {
-	uint64_t missing = derived_vm_not_looked(view->source, view->record);
 	json_t *names = json_array();
 
 	for (uint32_t node = 1; node <= 64; node++)
-		if (missing >> (node - 1) & 1)
+		if (nodes >> (node - 1) & 1)
 			json_array_append_new(names,
 					      view_text(derived_name(view->source->state, node)));
 	return names;
+}
+
+/* The names of nodes that may run it for all that is known, and have yet to look. */
+static json_t *view_vm_not_looked(const struct view *view)
+{
+	return view_vm_node_names(view, derived_vm_not_looked(view->source, view->record));
+}
+
+static json_t *view_vm_cannot_look(const struct view *view)
+{
+	return view_vm_node_names(view, location_check_held_by(view->source->state, view->record));
 }
 
 static const struct view_field retry_fields[] = {
@@ -545,6 +555,9 @@ static const struct view_field vm_fields[] = {
 	{ "not_looked", TEXTS,
 	  "names of nodes that must still check whether it already runs there, before it can start",
 	  view_vm_not_looked },
+	{ "cannot_look", TEXTS,
+	  "names of nodes whose check a start needs, and whose clusterd or libvirtd is down",
+	  view_vm_cannot_look },
 	{ "protected", OBJECT, "whether it would start elsewhere if its node failed now",
 	  view_vm_protected, &protected_table },
 	{ "warnings", TEXTS, "warnings about its size, disks and labels", view_vm_warnings },

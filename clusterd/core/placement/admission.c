@@ -343,15 +343,12 @@ static void say_node(const struct state *state, struct projected_usage *after, c
 /* A new VM starts only when each node has looked for it. */
 static void say_unlooked(const struct state *state, const Wire__Vm *vm, struct buf *text)
 {
-	for (uint64_t left = location_check_missing(state, vm); left; left &= left - 1) {
-		const Wire__Node *node = state_node(state, (uint32_t)__builtin_ctzll(left) + 1);
+	uint64_t blind = location_check_held_by(state, vm);
 
-		if (node && location_check_is_blind(node)) {
-			add_part(text, "but first %s must check whether the VM is running there, "
-				 "and it cannot do that at present", node->name);
-			return;
-		}
-	}
+	if (blind)
+		add_part(text, "but first %s must check whether the VM is running there, "
+			 "and it cannot do that at present",
+			 node_name(state, (uint32_t)__builtin_ctzll(blind) + 1));
 }
 
 /* The state is as it will be. */
@@ -457,12 +454,13 @@ static bool all_nodes_object(const struct state *state, uint64_t ready, const Wi
 static bool would_not_start(const struct state *state, uint64_t ready, const Wire__Command *command,
 			    const Wire__Vm *vm, Wire__Verdict *verdict)
 {
+	bool wants = command->body_case == WIRE__COMMAND__BODY_VM_WANT ||
+		     (command->also && command->also->want);
 	char lost[WIRE_TEXT_MAX - 200];
 
-	if (command->body_case != WIRE__COMMAND__BODY_VM_WANT || !vm || vm->n_maybe ||
+	if (!wants || !vm || vm->n_maybe || vm->wanted == WIRE__VM__WANTED__STOPPED ||
 	    (!needed_files_lost(state, vm, NEEDED_TO_START, lost, sizeof(lost)) &&
-	     (vm->image[0] || vm->wanted == WIRE__VM__WANTED__STOPPED ||
-	      !all_nodes_object(state, ready, vm, lost, sizeof(lost)))))
+	     (vm->image[0] || !all_nodes_object(state, ready, vm, lost, sizeof(lost)))))
 		return false;
 	verdict->code = WIRE__VERDICT__CODE__WRONG_STATE;
 	record_textf(&verdict->text, MSG_JUDGE_WOULD_NOT_START, vm->name, lost);

@@ -121,6 +121,25 @@ bool location_check_is_blind(const Wire__Node *node)
 	       node->state == WIRE__NODE__STATE__LEFT;
 }
 
+uint64_t location_check_held_by(const struct state *state, const Wire__Vm *vm)
+{
+	Wire__Vm asked = *vm;
+	uint64_t blind = 0;
+
+	if (vm->n_maybe || vm->unmanaged)
+		return 0;
+	/* A start begins the check again. */
+	if (!location_check_awaited(vm))
+		asked.looked = 0;
+	for (uint64_t left = location_check_missing(state, &asked); left; left &= left - 1) {
+		const Wire__Node *node = state_node(state, (uint32_t)__builtin_ctzll(left) + 1);
+
+		if (node && location_check_is_blind(node))
+			blind |= vm_phase_bit((uint32_t)node->id);
+	}
+	return blind;
+}
+
 /* For a node that is on record as off. */
 static const char *why_not_off(const struct state *state, struct membership_view membership,
 			       const Wire__Node *node)

@@ -185,6 +185,10 @@ class Remove(Step):
     def more(cls, chance, vm, number):
         return {"words": maybe(chance, 0.6, "--with-disks")}
 
+    @property
+    def in_parts(self):
+        return " is removed\n" in self.answer.text and "cannot be deleted" in self.answer.text
+
     def judge(self, world, model, before, after):
         if after.vm(self.vm):
             self.wrong("effect", "it is still there")
@@ -233,7 +237,8 @@ class Start(Plain):
         vm = before.vm(self.vm)
         if vm and is_off(vm) and not vm["is_template"] and vm["site"] == "here" and not before.cluster["halted"] \
                 and not before.troubles["full"] and not before.troubles["damaged"] and self.why and self.why.status == 0 \
-                and not self.is_refused_by_node(before) and any(node["ok"] for node in self.why.data["nodes"]):
+                and not self.is_refused_by_node(before) and any(node["ok"] for node in self.why.data["nodes"]) \
+                and not ("to check whether" in self.answer.text and "A start waits until" in str(self.why.data.get("notes"))):
             self.wrong("why-not", f"it has not started, though why vm had found a node: {self.why.data['nodes']}")
 
 

@@ -128,6 +128,7 @@ static void test_holds(void)
 		{ WITH("\"state\":\"switching\",\"stalled\":true") "}", "stopped and started" },
 		{ TEMPLATE("/base"), "depend on them: thin\"" },
 		{ TEMPLATE("/other"), "template=no" },
+		{ "{\"cannot_look\":[\"n1\"]}", "A start waits until n1 has checked" },
 	};
 	json_t *vms = json_loads("[{\"name\":\"full\"},{\"name\":\"thin\",\"essence\":"
 				 "{\"disks\":[{\"chain\":[\"/top\",\"/base\"]}]}}]", 0, NULL);
