@@ -237,7 +237,8 @@ class Look:
         record, site = self.records[key], self.sites[key]
         named = {disk["source"] for hardware in (record["essence"], record["live"]) if hardware for disk in hardware["disks"]}
         for snapshot in record["snapshots"]:
-            named |= {snapshot["image"], snapshot["definition"], *(layer[end] for layer in snapshot["layers"] for end in ("below", "top"))}
+            named |= {snapshot["image"], snapshot["definition"], snapshot.get("variables") or "",
+                      *(layer[end] for layer in snapshot["layers"] for end in ("below", "top"))}
         return {site.prefix + file for path in (named | {record["image"]}) - {""} for file in site.chain(path)}
 
     def image_of(self, key, disk):

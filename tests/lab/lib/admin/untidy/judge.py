@@ -13,8 +13,9 @@ from .reasons import untrue_reasons
 
 class UntidyJudge(Judge):
     def image_is_whole(self, site: Site, key: object, target: str, path: str, form: str, name: str | None) -> None:
-        """Nobody can read the disk of a node that is off."""
-        if not (any(isinstance(fault, NodeIsOff) for fault in self.after.faults) and site.chain(path)[-1].startswith(LOCAL)):
+        """Nobody can read an image whose base is on the disk of a node that is off, or that lacks the image's volume."""
+        is_hidden = any(isinstance(fault, (NodeIsOff, MountIsMissing)) for fault in self.after.faults) and not site.home_of(path)[1]
+        if not (is_hidden and site.chain(path)[-1].startswith(LOCAL)):
             super().image_is_whole(site, key, target, path, form, name)
 
     def answers_are_true(self) -> None:
