@@ -152,7 +152,7 @@ static Wire__Verdict__Code prepare_start(struct core *core, const Wire__Vm *vm, 
 		       : WIRE__VERDICT__CODE__NO_CAPACITY;
 }
 
-/* The job would wait for the VM's start, and fail after ten minutes. */
+/* The job would wait for the VM's start or for its volume, and then fail. */
 static Wire__Verdict__Code prepare_backup(struct core *core, const Wire__BackupAsk *ask, char *why,
 					  size_t size)
 {
@@ -160,8 +160,15 @@ static Wire__Verdict__Code prepare_backup(struct core *core, const Wire__BackupA
 	char no_place[WIRE_TEXT_MAX];
 
 	/* Apply has the sentences for a missing store and a stopped cluster, which come first. */
-	if (!vm || ask->cancel || *ask->spoilt || !vm_is_to_start(vm) || vm->parked ||
-	    !backup_store(core->state, vm) || state_cluster(core->state)->halt)
+	if (!vm || ask->cancel || *ask->spoilt || !backup_store(core->state, vm) ||
+	    state_cluster(core->state)->halt)
+		return WIRE__VERDICT__CODE__OK;
+	if (vm->phase == WIRE__VM__PHASE__RUN &&
+	    backup_owner_lacks_volume(core->state, vm, no_place, sizeof(no_place))) {
+		record_linef(why, size, MSG_BACKUP_OWNER_UNFIT, vm->name, no_place);
+		return WIRE__VERDICT__CODE__NOT_READY;
+	}
+	if (!vm_is_to_start(vm) || vm->parked)
 		return WIRE__VERDICT__CODE__OK;
 	if (vm_awaits_untried_node(vm))
 		snprintf(no_place, sizeof(no_place), "%s", vm->detail);

@@ -262,22 +262,28 @@ static const Wire__Volume *volume_lacked_by_owner(const struct state *state, con
 	return NULL;
 }
 
-const char *backup_owner_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
-				  size_t size)
+const char *backup_owner_lacks_volume(const struct state *state, const Wire__Vm *vm, char *room,
+				      size_t size)
 {
-	const Wire__BackupJob *job = backup_job(vm);
-	const Wire__Volume *volume;
+	const Wire__Volume *volume = volume_lacked_by_owner(state, vm);
 
-	if (!job || (backup_is_at_work(job) && job->state != BACKUP_STATE(SNAPSHOT)))
-		return NULL;
-	if (snapshots_obstacle(state, vm, room, size))
-		return room;
-	volume = volume_lacked_by_owner(state, vm);
 	if (!volume)
 		return NULL;
 	snprintf(room, size, MSG_STUCK_OWNER_NO_VOLUME, volume->name, node_name(state, vm->owner),
 		 volume->name);
 	return room;
+}
+
+const char *backup_owner_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
+				  size_t size)
+{
+	const Wire__BackupJob *job = backup_job(vm);
+
+	if (!job || (backup_is_at_work(job) && job->state != BACKUP_STATE(SNAPSHOT)))
+		return NULL;
+	if (snapshots_obstacle(state, vm, room, size))
+		return room;
+	return backup_owner_lacks_volume(state, vm, room, size);
 }
 
 bool backup_some_node_fits(const struct state *state, const Wire__Vm *vm, const Wire__Volume *store)

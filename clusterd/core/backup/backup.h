@@ -112,6 +112,9 @@ bool backup_some_node_fits(const struct state *state, const Wire__Vm *vm,
 const char *backup_owner_obstacle(const struct state *state, const Wire__Vm *vm, char *room,
 				  size_t size);
 const char *backup_obstacle(const struct state *state, const Wire__Vm *vm, char *room, size_t size);
+/* The obstacle that is known before there is a job. */
+const char *backup_owner_lacks_volume(const struct state *state, const Wire__Vm *vm, char *room,
+				      size_t size);
 
 /* The moment of its schedule for which the VM needs a job; 0: none. It changes only by minutes. */
 uint64_t backup_due_ms(const Wire__Vm *vm, uint64_t wall_ms, int32_t utc_offset_s);
