@@ -80,12 +80,16 @@ static json_t *json_of(const struct judged *judged)
 			 nodes);
 }
 
-static void why_print_summary(const struct judged *judged, bool is_template)
+static void why_print_summary(const struct judged *judged, const json_t *record)
 {
 	const char *const *names = judged->snapshot->node_names;
 	const char *vm = judged->snapshot->vm_names[judged->vm];
+	const char *owner = field_text(record, "owner_name"), *to = field_text(record, "to_name");
 
-	if (!judged->on && is_template)
+	/* A VM that moves takes room on two nodes, and only its record tells which one it leaves. */
+	if (__builtin_popcountll(judged->on) > 1 && *owner)
+		printf("%s is on %s, and is to move%s%s.\n", vm, owner, *to ? " to " : "", to);
+	else if (!judged->on && field_true(record, "is_template"))
 		printf("%s is a template, so it never runs.\n", vm);
 	else if (!judged->on && judged->chosen)
 		printf("%s is not running; it would start on %s.\n", vm, names[judged->chosen]);
@@ -165,7 +169,7 @@ int cmd_why_vm(struct ctl *ctl, const struct cli_call *call)
 		json_object_set_new(json, "notes", why_notes(ctl, &judged, vm));
 		exit = ctl_print_json(json);
 	} else {
-		why_print_summary(&judged, field_true(vm, "is_template"));
+		why_print_summary(&judged, vm);
 		for (size_t i = 0; i < judged.snapshot->cluster.nodes_n; i++) {
 			_cleanup_(freep) char *why = words_for(&judged, &judged.nodes[i]);
 			uint32_t node = judged.nodes[i].node;

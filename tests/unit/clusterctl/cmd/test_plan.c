@@ -323,6 +323,17 @@ static void test_why_not_balanced(void)
 		  .out = "Unlike the automatic balancer" },
 		{ .line = "why vm a", .script = { LIVE_CLUSTER, RECORD },
 		  .out = "most used resource" },
+		{ .line = "why vm a",
+		  .script = { { "{\"do\":\"settings\"}", { OK("[]") } },
+			      { "{\"do\":\"snapshot-nodes\"}",
+				{ OK("[{\"name\":\"n1\",\"memory_mib\":8192},"
+				     "{\"name\":\"n2\",\"memory_mib\":8192}]") } },
+			      { "{\"do\":\"snapshot-vms\"}",
+				{ OK("[{\"name\":\"a\",\"node\":\"n2\",\"also\":[\"n1\"],"
+				     "\"memory_mib\":3072}]") } },
+			      { "{\"do\":\"vm\"}",
+				{ OK("{\"owner_name\":\"n2\",\"to_name\":\"n1\"}") } } },
+		  .out = "a is on n2, and is to move to n1." },
 	};
 
 	fake_daemon_play_all(scenes, ARRAY_SIZE(scenes));
