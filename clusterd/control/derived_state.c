@@ -40,6 +40,7 @@
 #include "messages/site.h"
 #include "messages/snapshot.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 #include "messages/vm.h"
 #include "wire/utf8.h"
 
@@ -325,6 +326,20 @@ static void add_half_dead_fate(const struct view_source *source, const Wire__Nod
 	snprintf(why, size, "%.*s", (int)wire_text_fit(buf_str(&whole), size - 1), buf_str(&whole));
 }
 
+/* The cluster powers on no node whose power-off was ordered. */
+static bool was_ordered_off(const struct state *state, const Wire__Node *node)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_OPERATION); i++) {
+		const Wire__Operation *op = state_at(state, WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (op->ordered && op->node == node->id &&
+		    op->incarnation + 1 == node->incarnation &&
+		    op->outcome == WIRE__OPERATION__OUTCOME__DONE)
+			return true;
+	}
+	return false;
+}
+
 void derived_node_why(const struct view_source *source, const Wire__Node *node, char *ret_why,
 		      size_t size)
 {
@@ -344,6 +359,8 @@ void derived_node_why(const struct view_source *source, const Wire__Node *node, 
 	} else if (node->state == WIRE__NODE__STATE__DAEMON_DOWN &&
 		   has_bit(source->standing.silent, node->id)) {
 		snprintf(ret_why, size, MSG_HALF_NODE_HANGS);
+	} else if (node->state == WIRE__NODE__STATE__OFF && was_ordered_off(source->state, node)) {
+		snprintf(ret_why, size, MSG_NODE_STAYS_OFF, node->reason, node->name);
 	}
 	if (node->state != WIRE__NODE__STATE__UP &&
 	    node_is_unheard(source->state, (uint32_t)node->id))

@@ -82,6 +82,7 @@ done_ ctl node fence n2 --yes
 ! is_on n2 || fail "n2 still has power"
 until_true "the VM runs elsewhere" other_boot $name "$one_boot"
 differ "its node" n2 "$(owner $name)"
+has "the status" "clusterctl node power-on n2" "$(ctl status | tr -s ' \n' ' ' || true)"
 refused 1 "would lose its quorum" ctl node fence n3 --yes
 
 # These exits were right: 74 at the failure, and 78 at each later start. The check for crashes sees all others.
