@@ -174,6 +174,20 @@ static bool is_all_told(const struct core *core, const Wire__Operation *op)
 	return true;
 }
 
+/*
+ * A test that finds a running node off ends all trust in the device. So a node that has just lost
+ * its power must be on record as lost before that answer is.
+ */
+static bool awaits_verdict(struct core *core, struct fence_task *task, const Wire__Operation *op,
+			   struct update *update)
+{
+	const Wire__Node *node = state_node(core->state, op->node);
+
+	return op->kind == WIRE__OPERATION__KIND__FENCE_TEST && is_off_reply(task->reply) && node &&
+	       node->state == WIRE__NODE__STATE__UP &&
+	       (!has_gone_around(core, task, update) || !core_in_ring(core, op->node));
+}
+
 /* Why the device's "off" proves nothing: it may be that of another node. False: it does. */
 static bool is_misfire(const struct core *core, const struct fence_task *task,
 		       const Wire__Operation *op, struct buf *why)
@@ -225,6 +239,8 @@ static void tell_fence(struct core *core, struct fence_task *task, const Wire__O
 
 	if (says_dead(task, op) &&
 	    (!has_gone_around(core, task, update) || !is_all_told(core, op)))
+		return;
+	if (awaits_verdict(core, task, op, update))
 		return;
 	is_other = is_misfire(core, task, op, &misfire);
 	if (in_doubt && core->now_ms < task->over_ms + DOUBT_MS) {
