@@ -27,6 +27,7 @@ void executor_free(struct executor *executor)
 		return;
 	idmap_free(&executor->vms, exec_free);
 	idmap_free(&executor->fences, exec_fence_free);
+	idmap_free(&executor->device_checks.devices, free);
 	idmap_free(&executor->leftovers, exec_stale_image_free);
 	idmap_free(&executor->volumes, exec_volume_free);
 	exec_watch_free(executor);
@@ -343,7 +344,8 @@ void executor_reply(struct core *core, uint64_t ask, const Wire__AgentReply *rep
 			exec_forget_watch(core);
 	} else if (!exec_ring_reply(core, ask, reply) && !exec_baseline_reply(core, ask, reply) &&
 		   !vm_reply(core, ask, reply) && !exec_stale_image_reply(core, ask, reply) &&
-		   !exec_backup_reply(core, ask, reply) && !exec_peers_reply(core, ask, reply))
+		   !exec_backup_reply(core, ask, reply) && !exec_peers_reply(core, ask, reply) &&
+		   !exec_device_check_reply(core, ask, reply))
 		fence_reply(core, ask, reply);
 }
 
@@ -451,6 +453,7 @@ static void rest_vms(struct core *core)
 static void rest_without_part(struct core *core, struct update *update)
 {
 	exec_end_fences(core, update);
+	exec_end_device_checks(core, update);
 	exec_drop_ended_session(core, update);
 	reconcile_queue_rest(core, RECONCILER_VOLUMES);
 	reconcile_queue_rest(core, RECONCILER_BEATS);
@@ -486,6 +489,7 @@ void executor_run(struct core *core, struct update *update)
 		exec_leave_ring(core, update);
 		return;
 	}
+	exec_run_device_checks(core, update);
 	exec_run_fences(core, update);
 	exec_run_volumes(core, update);
 	exec_run_self_fence(core, update);

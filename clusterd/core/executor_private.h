@@ -185,6 +185,15 @@ struct fence_task {
 	uint64_t probed_epoch;		/* … and has done so; 0 = not yet */
 };
 
+/* The fence devices that this node asks from time to time, one after the other. */
+struct device_checks {
+	struct idmap devices;		/* by device: struct device_check */
+	uint64_t ask;			/* 0: no call is under way */
+	uint64_t device;		/* of the last call, … */
+	uint32_t node;			/* … and the node that it was about */
+	uint64_t said_ms, said_epoch;	/* of the last test that was proposed */
+};
+
 /* The stale images that this node removes from a volume, one file after the other. */
 struct stale_image_task {
 	uint64_t volume, ask;		/* ask 0: nothing is under way */
@@ -276,6 +285,7 @@ struct executor {
 	uint64_t files_basis;		/* … and needed_files_basis() for that */
 	uint64_t denied_ms, denied_epoch; /* when this node last said that it is not off */
 	struct idmap fences;		/* by operation: struct fence_duty */
+	struct device_checks device_checks;
 	struct idmap leftovers;		/* by volume: struct leftover_duty */
 	struct idmap volumes;		/* by volume: struct volume_duty */
 	uint64_t grown_ms;		/* when one of them was seen to have grown; 0 = never */
@@ -336,6 +346,12 @@ void exec_fence_free(void *value);
 Wire__AgentReply *exec_fence_answer(const Wire__AgentReply *reply);
 void exec_fence_renewed(const struct core *core, struct fence_task *task,
 			const Wire__AgentReply *reply);
+/* clusterd/core/fencing/exec_device_check.c: finds a fence device that has stopped working. */
+void exec_run_device_checks(struct core *core, struct update *update);
+void exec_end_device_checks(struct core *core, struct update *update);
+/* False: the ask was none of these. */
+bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply);
+
 /* clusterd/core/fencing/exec_stand_by.c: these nodes are about to leave the ring. */
 void exec_stand_by(struct core *core, uint64_t silent, struct update *update);
 

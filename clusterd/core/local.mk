@@ -152,6 +152,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/fencing/disarm.h \
 	%D%/fencing/disarm_warning.c \
 	%D%/fencing/disarm_warning.h \
+	%D%/fencing/exec_device_check.c \
 	%D%/fencing/exec_fence.c \
 	%D%/fencing/exec_heartbeat.c \
 	%D%/fencing/exec_self_fence.c \
@@ -565,6 +566,8 @@ tests_unit_clusterd_core_job_test_job_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/witness/test_contest
 tests_unit_clusterd_core_witness_test_contest_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/volume/test_mark
+unit_tests += tests/unit/clusterd/core/fencing/test_device_check
+tests_unit_clusterd_core_fencing_test_device_check_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/fencing/test_ordered_off
 tests_unit_clusterd_core_fencing_test_ordered_off_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/test_signs_of_life

@@ -19,6 +19,10 @@ static void check_fence(struct invariants *invariants, const struct machine *mac
 	    !invariants_is_approved(core_state(machine->core), (uint32_t)target->id))
 		world_fail(invariants->world, "n%u cuts power, and half of the nodes are not there",
 			   machine->id);
+	/* The check of a device only asks, and about a node whose death nobody has to prove. */
+	if (call->action == WIRE__FENCE_CALL__ACTION__STATUS && target &&
+	    core_in_ring(machine->core, (uint32_t)target->id))
+		return;
 	for (size_t i = 0; i < state_count(invariants->state, WIRE__TABLE__TABLE_OPERATION); i++) {
 		const Wire__Operation *op =
 			state_at(invariants->state, WIRE__TABLE__TABLE_OPERATION, i);

@@ -4,7 +4,21 @@
 # set: more
 may_fence n3
 not_running_anywhere() { no_qemu n1 dead-bmc && no_qemu n2 dead-bmc; }
+is_protected() { [[ $(vm_of dead-bmc 'd["protected"]["ok"]') == "$1" ]]; }
 add_on dead-bmc n3
+
+note "the cluster finds a dead BMC by itself, and trusts it again when it answers"
+set_for_now fence.check_s 2
+done_ ctl fence test bmc-n3
+until_true "the VM is protected" is_protected true
+lab bmc n3 cut
+until_true "the VM is not protected" is_protected false
+has "status" 'bmc-n3.*clusterctl fence test' "$(ctl status | tr -s ' \n' ' ' || true)"
+lab bmc n3 join
+until_true "the VM is protected again" is_protected true
+done_ ctl settings set fence.check_s 30
+
+note "the BMC is dead when its node dies"
 first_event=$(last_event)
 lab bmc n3 cut
 lab kill n3

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests that the cluster finds a failed fence device by itself, and trusts none without cause. */
+#include "clusterd/core/state/feature.h"
+#include "clusterd/core/state/record.h"
+#include "tests/trace/world_private.h"
+#include "tests/unit/unit.h"
+#include "tests/unit/volume_fixture.h"
+
+enum { NODES = 3, MINUTE_MS = 60000 };
+
+static struct world *begin(uint32_t level)
+{
+	struct world *world = world_new(NODES);
+
+	world_raise_level(world, level);
+	world_test_fences(world);
+	world_settle(world, 0);
+	return world;
+}
+
+static void pass(struct world *world, uint64_t ms)
+{
+	for (uint64_t end_ms = world_now(world) + ms; world_now(world) < end_ms;) {
+		world_settle(world, 0);
+		world_pass_time(world, world_now(world) + 1000);
+	}
+	world_settle(world, 0);
+}
+
+static const struct state *state_of(struct world *world)
+{
+	return core_state(world_core(world, 1));
+}
+
+static const Wire__FenceTarget *target_of(struct world *world, unsigned node)
+{
+	for (size_t i = 0; i < state_count(state_of(world), WIRE__TABLE__TABLE_FENCE); i++) {
+		const Wire__Fence *fence = state_at(state_of(world), WIRE__TABLE__TABLE_FENCE, i);
+
+		for (size_t t = 0; t < fence->n_targets; t++)
+			if (fence->targets[t]->node == node)
+				return fence->targets[t];
+	}
+	return NULL;
+}
+
+static unsigned count_failed(struct world *world)
+{
+	unsigned n = 0;
+
+	for (unsigned node = 1; node <= NODES; node++)
+		n += target_of(world, node)->failed_ms != 0;
+	return n;
+}
+
+static size_t count_operations(struct world *world)
+{
+	return state_count(state_of(world), WIRE__TABLE__TABLE_OPERATION);
+}
+
+static void test_death_and_repair(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+	size_t before = count_operations(world);
+
+	pass(world, 5 * MINUTE_MS);
+	CU_ASSERT_EQUAL(count_operations(world), before);
+	world_fence_fails(world, "no route to host");
+	pass(world, MINUTE_MS);
+	CU_ASSERT_EQUAL(count_failed(world), NODES);
+	pass(world, 5 * MINUTE_MS);
+	CU_ASSERT_EQUAL(count_operations(world), before + NODES);
+	world_fence_fails(world, NULL);
+	pass(world, MINUTE_MS);
+	CU_ASSERT_EQUAL(count_failed(world), 0);
+	pass(world, 5 * MINUTE_MS);
+	CU_ASSERT_EQUAL(count_operations(world), before + NODES + NODES);
+	world_free(world);
+}
+
+static void test_off(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD - 1);
+
+	world_fence_fails(world, "no route to host");
+	pass(world, 2 * MINUTE_MS);
+	CU_ASSERT_EQUAL(count_failed(world), 0);
+	world_raise_level(world, FEATURE_HALF_DEAD);
+	world_set_cluster(world, "fence.check_s", "0");
+	pass(world, 2 * MINUTE_MS);
+	CU_ASSERT_EQUAL(count_failed(world), 0);
+	world_free(world);
+}
+
+static void test_wrong_machine(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+
+	world_miswire(world, 2, true);
+	pass(world, MINUTE_MS);
+	CU_ASSERT(target_of(world, 2)->wrong_ms);
+	CU_ASSERT_EQUAL(count_failed(world), 1);
+	world_free(world);
+}
+
+/* The device may tell the state, and lack the right to switch. */
+static void test_failed_power_off_stays(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+
+	world_add_vm(world, "web", 512);
+	volume_fixture_put(world, "web", 2);
+	world_fence_fails(world, "insufficient privilege");
+	world_kill_node(world, 2);
+	pass(world, 20000);
+	world_fence_fails(world, NULL);
+	world_start_node(world, 2);
+	pass(world, 5 * MINUTE_MS);
+	CU_ASSERT(target_of(world, 2)->failed_ms);
+	world_free(world);
+}
+
+/* The leader, n1, learns of the new epoch later than n2, which has the device's answer. */
+static void lose_node_during_test(unsigned steps_before_lag)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+	Wire__FenceTest test = WIRE__FENCE_TEST__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+
+	test.name = (char *)"bmc-n3";
+	command.body_case = WIRE__COMMAND__BODY_FENCE_TEST;
+	command.fence_test = &test;
+	/* The device says "off" before Corosync misses the node. */
+	world_miswire(world, 3, true);
+	world_ask(world, 2, &command);
+	while (!world->fences_n && world_step(world))
+		continue;
+	CU_ASSERT(world->fences_n);
+	while (world->fences_n && world_step(world))
+		continue;
+	world_kill_node(world, 3);
+	world_miswire(world, 3, false);
+	for (unsigned step = 0; step < steps_before_lag; step++)
+		world_step(world);
+	world_lag(world, 1, 300);
+	pass(world, MINUTE_MS);
+	CU_ASSERT_FALSE(target_of(world, 3)->wrong_ms);
+	world_free(world);
+}
+
+static void test_node_dies_during_test(void)
+{
+	for (unsigned steps = 0; steps < 30; steps++)
+		lose_node_during_test(steps);
+}
+
+UNIT_MAIN("clusterd/core/fencing/device_check", { "death and repair", test_death_and_repair },
+	  { "below level 4, or turned off", test_off }, { "a wrong machine", test_wrong_machine },
+	  { "a failed power-off stays", test_failed_power_off_stays },
+	  { "the node dies during a test", test_node_dies_during_test })
