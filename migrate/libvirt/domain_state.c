@@ -12,6 +12,7 @@
 #include "migrate/libvirt/block_inactive.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/late_write.h"
+#include "migrate/libvirt/monitor.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stale_arrival.h"
@@ -127,6 +128,12 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 	observed->job = may_be_ours(domain, &job);
 	if (!observed->job && reason == VIR_DOMAIN_PAUSED_IOERROR)
 		name_disks(domain, observed);
+	if (job.type == VIR_DOMAIN_JOB_NONE &&
+	    domain_state_may_have_slept(VIR_DOMAIN_PAUSED, reason) &&
+	    qemu_status_is(domain, "suspended")) {
+		observed->state = DOMAIN_STATE_RUNNING;
+		observed->reason = "asleep";
+	}
 	if (observed->job || reason != VIR_DOMAIN_PAUSED_USER)
 		return;
 	if (hint->arrived_id >= 0 && hint->arrived_id == observed->libvirt_id)

@@ -67,6 +67,12 @@ static inline bool domain_state_is_unresponsive(const struct domain_state *state
 	return strcmp(state->reason, "unresponsive") == 0;
 }
 
+/* A libvirtd that was away when the guest went to sleep calls it paused, also once it has woken. */
+static inline bool domain_state_may_have_slept(int state, int reason)
+{
+	return state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_UNKNOWN;
+}
+
 /* By libvirt's state and reason. A reset turns the first form into the second. */
 static inline bool domain_state_has_crashed(int state, int reason)
 {

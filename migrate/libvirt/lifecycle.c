@@ -10,6 +10,7 @@
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/domain_state.h"
 #include "migrate/libvirt/late_write.h"
+#include "migrate/libvirt/monitor.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/stale_arrival.h"
 #include "migrate/libvirt/start_mark.h"
@@ -110,7 +111,19 @@ static bool is_asleep(virDomainPtr domain)
 	int state, reason;
 
 	return virDomainGetState(domain, &state, &reason, 0) == 0 &&
-	       state == VIR_DOMAIN_PMSUSPENDED;
+	       (state == VIR_DOMAIN_PMSUSPENDED ||
+		(domain_state_may_have_slept(state, reason) && qemu_status_is(domain, "suspended")));
+}
+
+/* libvirt calls a paused guest running only after QEMU's event, which needs a real pause first. */
+static void tell_libvirt_awake(virDomainPtr domain)
+{
+	int state, reason;
+
+	if (virDomainGetState(domain, &state, &reason, 0) == 0 &&
+	    domain_state_may_have_slept(state, reason) && qemu_status_is(domain, "running") &&
+	    qemu_answers_with(domain, "stop", "\"return\""))
+		virDomainResume(domain);
 }
 
 bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
@@ -133,6 +146,7 @@ bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
 		}
 		clock_sleep(WAKE_LOOK_MS);
 	}
+	tell_libvirt_awake(domain);
 	return true;
 }
 
@@ -283,6 +297,7 @@ void lifecycle_resume(virConnectPtr conn, const char *uuid, struct outcome *ret)
 
 	if (domain_awake(conn, uuid, &domain, ret) < 0)
 		return;
+	tell_libvirt_awake(domain);
 	/* Resuming one that runs is no error to libvirt; success alone proves no life. */
 	if (virDomainResume(domain) < 0)
 		error = strdup(connection_error());

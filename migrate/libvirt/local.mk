@@ -45,6 +45,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/mount_list.h \
 	%D%/network_disk.c \
 	%D%/network_disk.h \
+	%D%/monitor.c \
+	%D%/monitor.h \
 	%D%/other_backup.c \
 	%D%/other_backup.h \
 	%D%/postcopy.c \

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "migrate/libvirt/connection.h"
+#include "migrate/libvirt/monitor.h"
 #include "process/clock.h"
 
 enum {
@@ -56,13 +57,6 @@ void stuck_cancel_watch(struct stuck_cancel *watch, virConnectPtr conn, const ch
 
 /* ---------------------------------------------------------------- a missed cancel */
 
-static bool qemu_answers_with(virDomainPtr domain, const char *command, const char *text)
-{
-	_cleanup_(freep) char *order = mem_printf("{\"execute\":\"%s\"}", command), *reply = NULL;
-
-	return virDomainQemuMonitorCommand(domain, order, &reply, 0) == 0 && strstr(reply, text);
-}
-
 static bool qemu_has_cancelled(virDomainPtr domain)
 {
 	return qemu_answers_with(domain, "query-migrate", "\"status\":\"cancelled\"");
@@ -101,7 +95,7 @@ static void stop_briefly(virDomainPtr domain, const char *uuid)
 	     ms += STOP_LOOK_MS)
 		clock_sleep(STOP_LOOK_MS);
 	/* After a panic or a disk error, QEMU's status has another name. */
-	if (qemu_answers_with(domain, "query-status", "\"status\":\"paused\"") &&
+	if (qemu_status_is(domain, "paused") &&
 	    qemu_has_cancelled(domain) && !qemu_answers_with(domain, "cont", "\"return\""))
 		fprintf(stderr, "migration of=%s could not resume its guest\n", uuid);
 }
