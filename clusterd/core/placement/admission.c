@@ -451,20 +451,25 @@ static bool all_nodes_object(const struct state *state, uint64_t ready, const Wi
 }
 
 /* The start itself is tried, as a report may be outdated; its forecast goes by the reports. */
-static bool would_not_start(const struct state *state, uint64_t ready, const Wire__Command *command,
-			    const Wire__Vm *vm, Wire__Verdict *verdict)
+static bool would_not_start(const struct state *state, uint64_t ready, const Wire__Vm *vm,
+			    Wire__Verdict *verdict)
 {
-	bool wants = command->body_case == WIRE__COMMAND__BODY_VM_WANT ||
-		     (command->also && command->also->want);
 	char lost[WIRE_TEXT_MAX - 200];
 
-	if (!wants || !vm || vm->n_maybe || vm->wanted == WIRE__VM__WANTED__STOPPED ||
-	    (!needed_files_lost(state, vm, NEEDED_TO_START, lost, sizeof(lost)) &&
-	     (vm->image[0] || !all_nodes_object(state, ready, vm, lost, sizeof(lost)))))
+	if (!needed_files_lost(state, vm, NEEDED_TO_START, lost, sizeof(lost)) &&
+	    (vm->image[0] || !all_nodes_object(state, ready, vm, lost, sizeof(lost))))
 		return false;
 	verdict->code = WIRE__VERDICT__CODE__WRONG_STATE;
 	record_textf(&verdict->text, MSG_JUDGE_WOULD_NOT_START, vm->name, lost);
 	return true;
+}
+
+/* vm: as the command leaves it. */
+static bool asks_for_start(const Wire__Command *command, const Wire__Vm *vm)
+{
+	return (command->body_case == WIRE__COMMAND__BODY_VM_WANT ||
+		(command->also && command->also->want)) &&
+	       vm && !vm->n_maybe && vm->wanted != WIRE__VM__WANTED__STOPPED;
 }
 
 /* A backup parks its VM later, and only one whose images cannot be read as they are. */
@@ -483,9 +488,10 @@ static bool would_not_park(const struct state *state, const struct loads *loads,
 	const Wire__Vm *vm = op ? state_vm(state, op->vm) : NULL;
 	char why[WIRE_TEXT_MAX];
 
-	if (!vm || !will_park(state, op, vm) || vm->n_maybe ||
-	    place_one(state, loads, ready, vm, 0, why, sizeof(why)))
+	if (!vm || !will_park(state, op, vm) || vm->n_maybe)
 		return false;
+	if (place_one(state, loads, ready, vm, 0, why, sizeof(why)))
+		return would_not_start(state, ready, vm, verdict);
 	verdict->code = WIRE__VERDICT__CODE__NO_CAPACITY;
 	record_text(&verdict->text, why);
 	return true;
@@ -527,7 +533,7 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 
 	verdict->op = verdict->id = 0;
 	if (verdict->code != WIRE__VERDICT__CODE__OK ||
-	    would_not_start(state, ready, command, vm, verdict) ||
+	    (asks_for_start(command, vm) && would_not_start(state, ready, vm, verdict)) ||
 	    would_not_park(state, loads, ready, op, verdict)) {
 		state_end(state, true);
 		return verdict;
