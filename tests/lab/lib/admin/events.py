@@ -4,6 +4,7 @@ import contextlib
 import copy
 import time
 
+from benchlib import wait_for
 from campaign_faults import let_go
 
 from . import inside
@@ -156,6 +157,18 @@ class QemuDies(Deed):
             world.note(f"# on {guest.node}: kill -KILL the QEMU of {self.vm}")
             kill = 'pid=$(cat "/run/libvirt/qemu/$0.pid") && kill -KILL "$pid" && while [ -e "/proc/$pid/exe" ]; do sleep 0.01; done'
             self.answer.status = min(1, self.site(world).execute(guest.node, "sh", "-c", kill, bare(self.vm)).returncode)
+            if not self.answer.status:
+                world.killed[before.key(self.vm)] = before.record(self.vm)["generation"]
+                self.await_notice(world, before)
+
+    def await_notice(self, world, before):
+        """A VM without a servant shows its death only in its record. A node without libvirtd does not see it at all."""
+        def is_noticed():
+            record = self.site(world).ask(do="vm", name=bare(self.vm))
+            return any(record[field] != before.record(self.vm)[field] for field in ("generation", "since_ms"))
+
+        with contextlib.suppress(TimeoutError, Finding, LookupError, TypeError):
+            wait_for(f"the cluster misses the QEMU of {self.vm}", is_noticed, 5)
 
     def judge(self, world, model, before, after):
         comes_back(self, before, after, ("running",))

@@ -133,6 +133,7 @@ class World:
         self.peers = {}      # by a site's prefix, the words of peer add that it was given
         self.listed = {}
         self.damaged = set()   # the files with memory or a definition that the administrator has damaged
+        self.killed = {}  # by a VM's key, the generation of its last QEMU that was killed
         self.lost_path = None  # the node that has lost a path to the array, and that path
         self.patience_s, self.work_s = IDLE_S, WORK_S * self.near.pace
         # The sizes of logical volumes go in steps.

@@ -129,7 +129,8 @@ class Repair(Surroundings):
         world.repair(before.faults[:1])
 
     def may_change(self, before: UntidyLook, after: UntidyLook) -> set:
-        """A drain goes on, and a VM that was given up may be tried again."""
+        """A drain goes on, a VM that was given up may be tried again, and the death of a QEMU is seen at last."""
+        dead = {key for key, record in before.records.items() if before.killed.get(key) == record["generation"]}
         leaving = {key: vm for key, vm in before.vms.items() if vm["node"] in before.cluster["drained"]}
-        return woken_by_boot(before, after) | {
+        return woken_by_boot(before, after) | {(key, fact) for key in dead for fact in LIFE - {"wanted"}} | {
             (key, fact) for key, vm in leaving.items() for fact in (LIFE if vm["drain"] == "stop" else {"node"})}

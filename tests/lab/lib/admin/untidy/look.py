@@ -30,7 +30,7 @@ class Unnoticed(Unrest):
 class UntidyLook(Look):
     def __init__(self, world: "UntidyWorld", away: Sequence[str] = ()) -> None:
         self.faults, self.lacks = list(world.lasting()), dict(world.lacks)
-        self.damaged, self.documents = set(world.damaged), dict(world.documents)
+        self.damaged, self.documents, self.killed = set(world.damaged), dict(world.documents), dict(world.killed)
         self.mute = {fault.node for fault in self.faults if fault.is_mute}
         self.undoubted: set[str] = set()
         self.untold: list[str] = []  # what the cluster has failed to say in time
