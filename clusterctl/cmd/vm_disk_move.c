@@ -255,8 +255,8 @@ static void drop_left_device(struct ctl *ctl, const struct disk_move *move, cons
 		return;
 	if (is_over && field_is(move->disk, "source", path) &&
 	    !content_may_drop(ctl, volume, name, &error))
-		ctl_say("The old disk %s is kept: %s\nTo delete it later, run clusterctl volume set "
-			"%s drop=%s", path, error.text, volume, name);
+		ctl_say("The old disk %s is kept: %s\nTo delete it later, run clusterctl volume "
+			"set %s drop=%s", path, error.text, volume, name);
 	else if (!is_over || !volume_disk_drop(ctl, volume, name, &error))
 		ctl_say("Once the VM no longer uses %s, delete it with clusterctl volume set %s "
 			"drop=%s", path, volume, name);

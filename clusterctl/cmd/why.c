@@ -86,7 +86,7 @@ static void why_print_summary(const struct judged *judged, const json_t *record)
 	const char *vm = judged->snapshot->vm_names[judged->vm];
 	const char *owner = field_text(record, "owner_name"), *to = field_text(record, "to_name");
 
-	/* A VM that moves takes room on two nodes, and only its record tells which one it leaves. */
+	/* A VM that moves takes room on two nodes, and only its record tells its own. */
 	if (__builtin_popcountll(judged->on) > 1 && *owner)
 		printf("%s is on %s, and is to move%s%s.\n", vm, owner, *to ? " to " : "", to);
 	else if (!judged->on && field_true(record, "is_template"))

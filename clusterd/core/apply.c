@@ -405,7 +405,8 @@ static void end_start(const struct apply *apply, Wire__Vm *vm, bool runs)
 {
 	bool has_never_run = !runs && !vm->booted_ms && !host_resource_has_run(vm);
 
-	if (apply_has(apply, FEATURE_UPTIME) && !(has_never_run && apply_has(apply, FEATURE_TRIALS)))
+	if (apply_has(apply, FEATURE_UPTIME) &&
+	    !(has_never_run && apply_has(apply, FEATURE_TRIALS)))
 		vm->booted_ms = apply->command->time_ms;
 	if (has_never_run || (runs && !vm->pending_restart && !vm->parked))
 		apply_former_drop(vm);

@@ -111,8 +111,8 @@ static bool is_asleep(virDomainPtr domain)
 	int state, reason;
 
 	return virDomainGetState(domain, &state, &reason, 0) == 0 &&
-	       (state == VIR_DOMAIN_PMSUSPENDED ||
-		(domain_state_may_have_slept(state, reason) && qemu_status_is(domain, "suspended")));
+	       (state == VIR_DOMAIN_PMSUSPENDED || (domain_state_may_have_slept(state, reason) &&
+						    qemu_status_is(domain, "suspended")));
 }
 
 /* libvirt calls a paused guest running only after QEMU's event, which needs a real pause first. */
