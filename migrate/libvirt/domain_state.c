@@ -109,6 +109,38 @@ static bool may_be_ours(virDomainPtr domain, const virDomainJobInfo *job)
 	return job->type != VIR_DOMAIN_JOB_NONE && !other_backup_runs(domain);
 }
 
+static bool may_have_slept(virDomainPtr domain)
+{
+	int state, reason;
+
+	return virDomainGetState(domain, &state, &reason, 0) == 0 &&
+	       domain_state_may_have_slept(state, reason);
+}
+
+/*
+ * libvirt calls a paused guest running only after QEMU's event, which needs a real pause first. It
+ * is asked twice, because the event of an ordinary resume arrives before QEMU's answer.
+ */
+int domain_state_catch_up(virDomainPtr domain)
+{
+	if (!may_have_slept(domain) || !qemu_status_is(domain, "running") ||
+	    !may_have_slept(domain))
+		return 0;
+	return qemu_answers_with(domain, "stop", "\"return\"") && virDomainResume(domain) == 0
+		       ? 1
+		       : -EIO;
+}
+
+static void judge_unexplained_pause(virDomainPtr domain, struct domain_state *observed)
+{
+	bool sleeps = qemu_status_is(domain, "suspended");
+
+	if (!sleeps && domain_state_catch_up(domain) <= 0)
+		return;
+	observed->state = DOMAIN_STATE_RUNNING;
+	observed->reason = sleeps ? "asleep" : "";
+}
+
 static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 			 const struct domain_state_hint *hint, struct domain_state *observed)
 {
@@ -128,12 +160,8 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 	observed->job = may_be_ours(domain, &job);
 	if (!observed->job && reason == VIR_DOMAIN_PAUSED_IOERROR)
 		name_disks(domain, observed);
-	if (job.type == VIR_DOMAIN_JOB_NONE &&
-	    domain_state_may_have_slept(VIR_DOMAIN_PAUSED, reason) &&
-	    qemu_status_is(domain, "suspended")) {
-		observed->state = DOMAIN_STATE_RUNNING;
-		observed->reason = "asleep";
-	}
+	if (job.type == VIR_DOMAIN_JOB_NONE && reason == VIR_DOMAIN_PAUSED_UNKNOWN)
+		judge_unexplained_pause(domain, observed);
 	if (observed->job || reason != VIR_DOMAIN_PAUSED_USER)
 		return;
 	if (hint->arrived_id >= 0 && hint->arrived_id == observed->libvirt_id)

@@ -73,6 +73,9 @@ static inline bool domain_state_may_have_slept(int state, int reason)
 	return state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_UNKNOWN;
 }
 
+/* Tells libvirt that such a guest has woken. 1: it has; 0: there is nothing to tell; or -EIO. */
+int domain_state_catch_up(virDomainPtr domain);
+
 /* By libvirt's state and reason. A reset turns the first form into the second. */
 static inline bool domain_state_has_crashed(int state, int reason)
 {

@@ -115,18 +115,7 @@ static bool is_asleep(virDomainPtr domain)
 						    qemu_status_is(domain, "suspended")));
 }
 
-/* libvirt calls a paused guest running only after QEMU's event, which needs a real pause first. */
-static void tell_libvirt_awake(virDomainPtr domain)
-{
-	int state, reason;
-
-	if (virDomainGetState(domain, &state, &reason, 0) == 0 &&
-	    domain_state_may_have_slept(state, reason) && qemu_status_is(domain, "running") &&
-	    qemu_answers_with(domain, "stop", "\"return\""))
-		virDomainResume(domain);
-}
-
-bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
+static bool wake_guest(virDomainPtr domain, struct outcome *ret)
 {
 	uint64_t until_ms = clock_ms() + WAKE_MS;
 
@@ -146,8 +135,18 @@ bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
 		}
 		clock_sleep(WAKE_LOOK_MS);
 	}
-	tell_libvirt_awake(domain);
 	return true;
+}
+
+bool lifecycle_wake(virDomainPtr domain, struct outcome *ret)
+{
+	if (!wake_guest(domain, ret))
+		return false;
+	if (domain_state_catch_up(domain) >= 0)
+		return true;
+	outcome_set(ret, OUTCOME_FAILED, "the guest has woken, but libvirt cannot resume it: %s",
+		    connection_error());
+	return false;
 }
 
 /* As domain_look_up(), of a guest that is awake afterwards. */
@@ -297,7 +296,6 @@ void lifecycle_resume(virConnectPtr conn, const char *uuid, struct outcome *ret)
 
 	if (domain_awake(conn, uuid, &domain, ret) < 0)
 		return;
-	tell_libvirt_awake(domain);
 	/* Resuming one that runs is no error to libvirt; success alone proves no life. */
 	if (virDomainResume(domain) < 0)
 		error = strdup(connection_error());
