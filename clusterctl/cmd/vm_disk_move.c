@@ -235,6 +235,10 @@ static void add_plan_steps(const struct disk_move *move, json_t *verdict)
 						   "allocated.",
 						   text_format_bytes(size, move->size.bytes),
 						   text_format_bytes(used, move->size.used)));
+	if (!move->size.bytes)
+		json_array_append_new(steps,
+				      json_string("This node cannot read the disk's size, so it is "
+						  "not known whether the copy fits."));
 	if (json_array_size(json_object_get(move->disk, "chain")))
 		json_array_append_new(steps, json_string("The copy includes the data of the disk's "
 							 "backing images, which are kept."));

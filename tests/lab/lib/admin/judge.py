@@ -267,6 +267,8 @@ class Judge:
             # The plan of such a drain fails as a warning.
             return all(re.search(f"{item['vm']} cannot leave {step.given[0]}, so it (will be|is) stopped", step.answer.text)
                        for item in staying)
+        if "not known whether the copy fits" in step.plan.text and self.before.troubles["full"]:
+            return "the copy needs" in step.answer.text or bool(FULL.search(step.answer.text))
         if step.plan.status:
             return step.command == "vm migrate" and self.before.vm(step.vm)["state"] != "running"
         return bool(self.before.troubles["line"]) or bool(self.before.troubles["full"]) and bool(FULL.search(step.answer.text))
