@@ -443,7 +443,12 @@ class NodeDies(Surroundings):
 
     def await_loss(self, world):
         node = self.args["node"]
-        world.wait_for(f"{node} is lost", lambda: quietly(lambda: world.near.ask(do="node", name=node)["state"] in ("lost", "off")))
+
+        def is_missed():
+            record = world.near.ask(do="node", name=node)
+            return record["state"] in ("lost", "off") or record["state"] == "left" and not record["ring"]
+
+        world.wait_for(f"{node} is lost", lambda: quietly(is_missed))
 
     def confirm(self, world):
         """The word is given only for a node that this step has killed."""
@@ -452,8 +457,10 @@ class NodeDies(Surroundings):
         self.answer = world.ctl("node", "confirm-dead", self.args["node"], "--yes", f"{self.args['node']}-is-off")
 
     def strike(self, world, before):
+        """The manual gives a node whose clusterd was stopped ten minutes, unless somebody confirms its death."""
+        has_left = any(node["name"] == self.args["node"] and node["state"] == "left" for node in before.nodes)
         world.do("kill", self.args["node"])
-        if not self.has_device(before):
+        if has_left or not self.has_device(before):
             self.confirm(world)
 
     def do(self, world, before, with_plan):
