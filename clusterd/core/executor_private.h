@@ -189,8 +189,9 @@ struct fence_task {
 struct device_checks {
 	struct idmap devices;		/* by device: struct device_check */
 	uint64_t ask;			/* 0: no call is under way */
-	uint64_t device;		/* of the last call, … */
-	uint32_t node;			/* … and the node that it was about */
+	uint64_t device, asked_ms;	/* of the last call */
+	uint64_t every_ms;		/* the period by which they are due; 0: none */
+	uint64_t yield_until_ms;	/* no call begins before that */
 	uint64_t said_ms, said_epoch;	/* of the last test that was proposed */
 };
 
@@ -349,6 +350,8 @@ void exec_fence_renewed(const struct core *core, struct fence_task *task,
 /* clusterd/core/fencing/exec_device_check.c: finds a fence device that has stopped working. */
 void exec_run_device_checks(struct core *core, struct update *update);
 void exec_end_device_checks(struct core *core, struct update *update);
+/* This node stands by for a fencing, and a check would use up the agent that waits for it. */
+void exec_device_checks_yield(struct core *core, struct update *update);
 /* False: the ask was none of these. */
 bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply);
 

@@ -15,6 +15,8 @@ static const struct view_field target_fields[] = {
 	{ "plug", TEXT, "the node's plug or name on the device" },
 	{ "tested_ms", NUMBER, "when the last test for this node succeeded; 0: it did not" },
 	{ "failed_ms", NUMBER, "when the last test for this node failed; 0: it did not" },
+	{ "unanswered", BOOLEAN,
+	  "that test only got no answer, so it is repeated as soon as the device answers" },
 	{ "switched_ms", NUMBER, "when the device last cut the node's power; 0: never" },
 	{ "unswitched_ms", NUMBER,
 	  "when the device failed to cut the power in a test; 0: no failure" },

@@ -204,6 +204,7 @@ static void void_fence(struct apply *apply, const Wire__Fence *record)
 		target->n_told = 0;
 		target->told_asked = false;
 		target->tested_ms = target->failed_ms = 0;
+		target->unanswered = false;
 		target->switched_ms = 0;
 		if (!target->wrong_ms)
 			target->unswitched_ms = 0;

@@ -169,6 +169,7 @@ static void forget_answers(Wire__FenceTarget *target)
 	target->told_asked = false;
 	target->wrong_ms = 0;
 	target->tested_ms = target->failed_ms = 0;
+	target->unanswered = false;
 	target->switched_ms = target->unswitched_ms = 0;
 	target->off_took_ms = 0;
 }
@@ -232,6 +233,7 @@ static void keep_failures(Wire__Fence *fence, const Wire__Fence *old)
 			    !old->targets[o]->failed_ms)
 				continue;
 			fence->targets[i]->failed_ms = old->targets[o]->failed_ms;
+			fence->targets[i]->unanswered = old->targets[o]->unanswered;
 			record_text(&fence->test_result, MSG_FENCE_CHANGED_SINCE);
 		}
 }

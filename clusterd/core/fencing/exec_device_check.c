@@ -7,8 +7,11 @@
 #include "clusterd/core/executor_private.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
+#include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/leader_private.h"
 #include "clusterd/core/state/feature.h"
 
@@ -16,15 +19,20 @@ enum {
 	/* The agent of a dead BMC needs 20 s to give up, and so does the test that follows. */
 	PATIENCE_MS = 8000,
 	REPEAT_MS = 1000,
+	/* Tests that change nothing, as when only this node cannot reach the device, get rarer. */
+	PAUSE_FIRST_MS = 60 * 1000,
+	PAUSE_MAX_MS = 3600 * 1000,
+	/* Corosync has given a silent node up by then, unless its token timeout was raised. */
+	YIELD_MS = 30000,
 };
 
-/* The bits are those of nodes. */
 struct device_check {
-	uint64_t asked_ms;
+	uint64_t due_ms;	/* of its next call */
 	bool is_slow;		/* its last call took longer than PATIENCE_MS */
 	bool has_failed;	/* at its last call */
-	uint64_t suspected;	/* a good answer may end their failed tests */
-	uint64_t untested;	/* their records have not been compared with the last answer */
+	uint64_t untested;	/* the nodes whose records have not been compared with that */
+	uint64_t tested_ms;	/* of the last test since its answer has changed; 0: none */
+	uint64_t pause_ms;	/* between that test and the next */
 };
 
 static bool is_checkable(const struct core *core, const Wire__FenceTarget *target)
@@ -35,13 +43,30 @@ static bool is_checkable(const struct core *core, const Wire__FenceTarget *targe
 	       !target->unswitched_ms;
 }
 
-/* The next node that acts, so that each node has about the same number of devices; 0: none. */
-static uint32_t caller_for(const struct core *core, uint32_t node)
+static bool can_call(const struct core *core, const Wire__Fence *fence, uint32_t id)
 {
-	for (uint32_t next = node % 64 + 1; next != node; next = next % 64 + 1)
-		if (leader_acts(core, next))
+	const Wire__Node *node = leader_acts(core, id) ? state_node(core->state, id) : NULL;
+
+	return node && !(fence->secret.len && node->facts && node->facts->no_key);
+}
+
+/*
+ * The next node that can call the device, so that each has about the same number of devices; 0:
+ * none. A witness comes last, because it may stand at another site.
+ */
+static uint32_t caller_for(const struct core *core, const Wire__Fence *fence, uint32_t node,
+			   uint32_t except)
+{
+	uint32_t witness = 0;
+
+	for (uint32_t next = node % 64 + 1; next != node; next = next % 64 + 1) {
+		if (next == except || !can_call(core, fence, next))
+			continue;
+		if (!state_node(core->state, next)->witness)
 			return next;
-	return 0;
+		witness = next;
+	}
+	return witness;
 }
 
 /* A PDU may take only one session, so it is asked for one outlet. NULL: not by this node. */
@@ -50,20 +75,21 @@ static const Wire__FenceTarget *target_checked_here(const struct core *core,
 {
 	for (size_t i = 0; fence && i < fence->n_targets; i++)
 		if (is_checkable(core, fence->targets[i]))
-			return caller_for(core, fence->targets[i]->node) == core->node
+			return caller_for(core, fence, fence->targets[i]->node, 0) == core->node
 				       ? fence->targets[i]
 				       : NULL;
 	return NULL;
 }
 
-/* Two records may name one device, so a call that switches anything goes before all checks. */
-static bool is_called(const struct state *state, uint64_t device)
+/* A call that switches anything goes before all checks, and a test before those of its device. */
+static bool is_called(const struct state *state, const Wire__Fence *fence)
 {
 	for (size_t i = 0; i < state_running_count(state); i++) {
 		const Wire__Operation *op = state_running_at(state, i);
+		const Wire__Fence *called = state_get(state, WIRE__TABLE__TABLE_FENCE, op->device);
 
-		if (op->device == device ||
-		    (op->device && op->kind != WIRE__OPERATION__KIND__FENCE_TEST))
+		if (called && (op->kind != WIRE__OPERATION__KIND__FENCE_TEST ||
+			       strcmp(fence_address(called), fence_address(fence)) == 0))
 			return true;
 	}
 	return false;
@@ -80,13 +106,17 @@ static void note_answer(struct core *core, bool is_good)
 {
 	struct device_checks *checks = &core->executor->device_checks;
 	struct device_check *check = idmap_get(&checks->devices, checks->device);
-	uint64_t bit = vm_phase_bit(checks->node);
 
-	check->is_slow = core->now_ms >= check->asked_ms + PATIENCE_MS;
+	check->is_slow = core->now_ms >= checks->asked_ms + PATIENCE_MS;
+	if (check->has_failed == is_good)
+		check->tested_ms = check->pause_ms = 0;
 	check->has_failed = !is_good;
-	/* The other outlets are tested once for each change, because one may fail for good. */
-	check->untested = is_good ? check->suspected : ~check->suspected | bit;
-	check->suspected = is_good ? check->suspected & bit : UINT64_MAX;
+	if (check->tested_ms && core->now_ms < check->tested_ms + check->pause_ms)
+		return;
+	check->pause_ms =
+		check->tested_ms ? MIN(2 * check->pause_ms, PAUSE_MAX_MS) : PAUSE_FIRST_MS;
+	check->tested_ms = 0;
+	check->untested = UINT64_MAX;
 }
 
 bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
@@ -101,7 +131,10 @@ bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentR
 	return true;
 }
 
-/* True: a test is proposed, or will be in a moment. */
+/*
+ * A failure is confirmed by another node if there is one, because it may be this node's own.
+ * True: a test is proposed, or will be in a moment.
+ */
 static bool propose_test(struct core *core, const Wire__Fence *fence, struct device_check *check,
 			 struct update *update)
 {
@@ -112,19 +145,18 @@ static bool propose_test(struct core *core, const Wire__Fence *fence, struct dev
 		Wire__FenceTest test = WIRE__FENCE_TEST__INIT;
 		uint64_t bit = vm_phase_bit(target->node);
 
-		/* A later failure, such as that of a power-off, is not for a check to end. */
-		if (!check->has_failed && !target->failed_ms)
-			check->suspected &= ~bit;
 		if (!(check->untested & bit) || !is_checkable(core, target) ||
-		    check->has_failed == (target->failed_ms != 0))
+		    !(check->has_failed ? !target->failed_ms : target->unanswered))
 			continue;
 		if (core_said_lately(core, &checks->said_ms, &checks->said_epoch, REPEAT_MS,
 				     update))
 			return true;
 		check->untested &= ~bit;
+		check->tested_ms = core->now_ms;
 		test.name = fence->name;
 		test.node = target->node;
-		test.executor = caller_for(core, target->node);
+		if (check->has_failed || target->node == core->node)
+			test.executor = caller_for(core, fence, target->node, core->node);
 		core_propose_body(core, &test.base, update);
 		return true;
 	}
@@ -132,30 +164,34 @@ static bool propose_test(struct core *core, const Wire__Fence *fence, struct dev
 	return false;
 }
 
-static void check_device(struct core *core, const Wire__Fence *fence, uint64_t every_ms,
-			 struct update *update)
+/* first_ms: after so long a device that is new here gets its first call. */
+static void check_device(struct core *core, const Wire__Fence *fence, uint64_t first_ms,
+			 uint64_t every_ms, struct update *update)
 {
 	struct device_checks *checks = &core->executor->device_checks;
 	struct device_check *check = idmap_get(&checks->devices, fence->id);
 	const Wire__FenceTarget *target = target_checked_here(core, fence);
+	uint64_t due_ms;
 
 	if (!target)
 		return;
 	if (!check) {
 		check = mem_new(struct device_check);
-		check->asked_ms = core->now_ms;
+		check->due_ms = core->now_ms + first_ms;
 		idmap_put(&checks->devices, fence->id, check);
 	}
-	if (is_called(core->state, fence->id) || propose_test(core, fence, check, update) ||
+	if (is_called(core->state, fence) || propose_test(core, fence, check, update) ||
 	    checks->ask)
 		return;
-	if (core->now_ms < check->asked_ms + every_ms) {
-		update_wake(update, check->asked_ms + every_ms);
+	due_ms = MAX(check->due_ms, checks->yield_until_ms);
+	if (core->now_ms < due_ms) {
+		update_wake(update, due_ms);
 		return;
 	}
-	check->asked_ms = core->now_ms;
+	/* A call that comes late keeps its place in the period. */
+	check->due_ms += ((core->now_ms - check->due_ms) / every_ms + 1) * every_ms;
+	checks->asked_ms = core->now_ms;
 	checks->device = fence->id;
-	checks->node = target->node;
 	checks->ask =
 		core_ask_fence(core, fence, target->node, WIRE__FENCE_CALL__ACTION__STATUS, update);
 }
@@ -167,13 +203,14 @@ static void watch_call(struct core *core, struct update *update)
 
 	if (!checks->ask)
 		return;
-	if (is_called(core->state, checks->device)) {
+	if (is_called(core->state,
+		      state_get(core->state, WIRE__TABLE__TABLE_FENCE, checks->device))) {
 		cancel_call(checks, update);
-	} else if (!check->is_slow && core->now_ms >= check->asked_ms + PATIENCE_MS) {
+	} else if (!check->is_slow && core->now_ms >= checks->asked_ms + PATIENCE_MS) {
 		cancel_call(checks, update);
 		note_answer(core, false);
 	} else if (!check->is_slow) {
-		update_wake(update, check->asked_ms + PATIENCE_MS);
+		update_wake(update, checks->asked_ms + PATIENCE_MS);
 	}
 }
 
@@ -193,7 +230,10 @@ static void forget_devices(struct core *core, bool all, struct update *update)
 	}
 }
 
-/* The devices take turns, so that a slow one keeps no other unchecked. */
+/*
+ * The devices take turns, so that a slow one keeps no other unchecked. Their calls are spread over
+ * the period, because several records may name one device.
+ */
 static void check_devices(struct core *core, uint64_t every_ms, struct update *update)
 {
 	const struct device_checks *checks = &core->executor->device_checks;
@@ -205,13 +245,17 @@ static void check_devices(struct core *core, uint64_t every_ms, struct update *u
 		if (fence->id == checks->device)
 			first = i + 1;
 	}
-	for (size_t i = 0; i < n; i++)
-		check_device(core, state_at(core->state, WIRE__TABLE__TABLE_FENCE, (first + i) % n),
-			     every_ms, update);
+	for (size_t i = 0; i < n; i++) {
+		size_t at = (first + i) % n;
+
+		check_device(core, state_at(core->state, WIRE__TABLE__TABLE_FENCE, at),
+			     every_ms * (at + 1) / n, every_ms, update);
+	}
 }
 
 void exec_run_device_checks(struct core *core, struct update *update)
 {
+	struct device_checks *checks = &core->executor->device_checks;
 	uint64_t every_ms;
 
 	if (!reconcile_queue_begin(core, RECONCILER_DEVICE_CHECKS, update))
@@ -219,7 +263,8 @@ void exec_run_device_checks(struct core *core, struct update *update)
 	every_ms = state_setting_number(core->state, SET_FENCE_CHECK_S) * 1000;
 	if (feature_level(core->state) < FEATURE_HALF_DEAD || core_is_disarmed(core, update))
 		every_ms = 0;
-	forget_devices(core, !every_ms, update);
+	forget_devices(core, every_ms != checks->every_ms, update);
+	checks->every_ms = every_ms;
 	watch_call(core, update);
 	if (every_ms)
 		check_devices(core, every_ms, update);
@@ -235,5 +280,12 @@ void exec_end_device_checks(struct core *core, struct update *update)
 	cancel_call(checks, update);
 	/* The answer may have been that of a node which has just lost its power. */
 	idmap_each (&checks->devices, i, check)
-		check->untested = 0;
+		check->untested = check->tested_ms = 0;
+}
+
+void exec_device_checks_yield(struct core *core, struct update *update)
+{
+	cancel_call(&core->executor->device_checks, update);
+	core->executor->device_checks.yield_until_ms = core->now_ms + YIELD_MS;
+	reconcile_queue_hear(&core->queue, TOPIC_HERE);
 }

@@ -32,6 +32,8 @@ void exec_stand_by(struct core *core, uint64_t silent, struct update *update)
 	if (!core->standing.open || !would_call_first(core, silent) || is_calling(core) ||
 	    core_disarmed_ms(core))
 		return;
+	if (silent & core->standing.ring)
+		exec_device_checks_yield(core, update);
 	for (uint32_t node = 1; node <= 64; node++) {
 		const Wire__Fence *devices[FENCE_DEVICES_MAX], *wrong;
 

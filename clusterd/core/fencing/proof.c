@@ -14,7 +14,7 @@
 /* ------------------------------------------------------------------ sources */
 
 /* One outage takes all devices with the same address. */
-static const char *device_address(const Wire__Fence *fence)
+const char *fence_address(const Wire__Fence *fence)
 {
 	for (size_t i = 0; i < fence->n_params; i++)
 		if (strcmp(fence->params[i]->key, "ip") == 0 ||
@@ -31,7 +31,7 @@ static bool next_device(const struct state *state, const Wire__Node *node,
 			state_at(state, WIRE__TABLE__TABLE_FENCE, source->next++);
 
 		source->name = fence->name;
-		source->shared = device_address(fence);
+		source->shared = fence_address(fence);
 		if (fence_is_tested(fence, (uint32_t)node->id))
 			return true;
 	}

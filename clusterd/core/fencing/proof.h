@@ -55,4 +55,7 @@ bool proof_can_cut_off(const struct state *state);
 /* Would the others learn of the death of all VMs there also without a fence device? */
 bool proof_needs_no_device(const struct state *state, const Wire__Node *node);
 
+/* Records with the same one are parts of one device, such as the outlets of a PDU. */
+const char *fence_address(const Wire__Fence *fence);
+
 #endif

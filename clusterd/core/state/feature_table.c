@@ -212,6 +212,7 @@ static const struct feature_field fields[] = {
 	{ &wire__fence_test__descriptor, 604, FEATURE_HALF_DEAD },
 	{ &wire__fence_test__descriptor, 605, FEATURE_HALF_DEAD },
 	{ &wire__operation__descriptor, 605, FEATURE_HALF_DEAD },
+	{ &wire__fence_target__descriptor, 606, FEATURE_HALF_DEAD },
 	{ &wire__needs__descriptor, 630, FEATURE_CPU_REMEMBERED },
 	{ &wire__needs__descriptor, 631, FEATURE_CPU_REMEMBERED },
 	{ &wire__incident__descriptor, 640, FEATURE_INCIDENT_PROOF },

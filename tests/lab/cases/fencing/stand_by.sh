@@ -4,6 +4,8 @@
 # lab: fresh --token 20000
 # set: more
 may_fence n3
+# The agent of a regular check would pass for one that stands by.
+set_for_now fence.check_s 0
 fence_agent() { lab exec "$1" pgrep -of '^[^ ]*clusterd-agent-fence'; }
 has_none() { ! fence_agent "$1"; }
 watcher() { lab exec n1 pgrep -f 'agent-ring --watch$'; }

@@ -78,6 +78,35 @@ static void test_death_and_repair(void)
 	world_free(world);
 }
 
+static void test_repair_outlasts_a_restart(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+
+	world_fence_fails(world, "no route to host");
+	pass(world, MINUTE_MS);
+	world_stop_daemon(world, 2);
+	pass(world, 1000);
+	world_fence_fails(world, NULL);
+	world_start_daemon(world, 2);
+	pass(world, MINUTE_MS);
+	CU_ASSERT_EQUAL(count_failed(world), 0);
+	world_free(world);
+}
+
+/* The check of n2's device fails on n3, which must not be the one that confirms it. */
+static void test_another_node_confirms(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+	const Wire__Operation *test;
+
+	world_miswire(world, 2, true);
+	pass(world, MINUTE_MS);
+	test = state_at(state_of(world), WIRE__TABLE__TABLE_OPERATION, count_operations(world) - 1);
+	CU_ASSERT_EQUAL(test->node, 2);
+	CU_ASSERT_EQUAL(test->to, 1);
+	world_free(world);
+}
+
 static void test_off(void)
 {
 	struct world *world = begin(FEATURE_HALF_DEAD - 1);
@@ -113,9 +142,11 @@ static void test_failed_power_off_stays(void)
 	world_fence_fails(world, "insufficient privilege");
 	world_kill_node(world, 2);
 	pass(world, 20000);
-	world_fence_fails(world, NULL);
 	world_start_node(world, 2);
+	pass(world, 2 * MINUTE_MS);
+	world_fence_fails(world, NULL);
 	pass(world, 5 * MINUTE_MS);
+	CU_ASSERT_EQUAL(count_failed(world), 1);
 	CU_ASSERT(target_of(world, 2)->failed_ms);
 	world_free(world);
 }
@@ -155,6 +186,8 @@ static void test_node_dies_during_test(void)
 }
 
 UNIT_MAIN("clusterd/core/fencing/device_check", { "death and repair", test_death_and_repair },
+	  { "a repair outlasts a restart", test_repair_outlasts_a_restart },
+	  { "another node confirms", test_another_node_confirms },
 	  { "below level 4, or turned off", test_off }, { "a wrong machine", test_wrong_machine },
 	  { "a failed power-off stays", test_failed_power_off_stays },
 	  { "the node dies during a test", test_node_dies_during_test })
