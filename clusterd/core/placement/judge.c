@@ -421,7 +421,8 @@ uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_wa
 		record_linef(ret_why, size, MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
 		return 0;
 	}
-	if (!to && (party.n > 1 || would_stay_saved(state, way)))
+	if (!to &&
+	    (party.n > 1 || would_stay_saved(state, way) || volume_unmarked_on_owner(state, vm)))
 		return best_for_party(judge, &party, way, ret_why, size);
 	if (!to)
 		return place_one(state, judge->loads, judge->ready, vm,

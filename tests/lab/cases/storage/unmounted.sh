@@ -45,6 +45,7 @@ add_on_share other n1
 refused 1 'cannot access volume vms' ctl vm migrate other n2
 refused 1 'vms lacks its mark on the source node n2' ctl vm migrate kept n1 --live --plan
 refused 1 'vms lacks its mark on the source node n2' ctl vm migrate kept n1 --quick
+refused 1 'vms lacks its mark on the source node n2' ctl vm migrate kept --plan
 refused 1 'vms lacks its mark on its node n2' ctl vm snapshot add kept before --plan
 refused 1 'does not find /var/vms/(kept|other)/disk.raw' ctl_on n2 volume mark vms
 equal "files on the system disk of n2" "" "$(lab exec n2 find /var/vms -type f)"
