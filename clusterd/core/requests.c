@@ -183,9 +183,10 @@ static Wire__Verdict__Code prepare_snapshot(struct core *core, const Wire__Snaps
 					    char *why, size_t size)
 {
 	const Wire__Vm *vm = state_vm_named(core->state, ask->name);
-	const char *volume = vm && ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE
-				     ? volume_unmarked_on_owner(core->state, vm)
-				     : NULL;
+	bool opens_files = ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE ||
+			   ask->what == WIRE__SNAPSHOT_ASK__WHAT__REMOVE;
+	const char *volume =
+		vm && opens_files ? volume_unmarked_on_owner(core->state, vm, NULL) : NULL;
 
 	if (volume) {
 		record_linef(why, size, MSG_SNAPSHOT_OWNER_UNMARKED, vm->name, volume,
@@ -196,6 +197,20 @@ static Wire__Verdict__Code prepare_snapshot(struct core *core, const Wire__Snaps
 				size)
 		       ? WIRE__VERDICT__CODE__OK
 		       : WIRE__VERDICT__CODE__NO_CAPACITY;
+}
+
+static Wire__Verdict__Code prepare_disk_move(const struct state *state,
+					     const Wire__DiskMoveAsk *ask, char *why, size_t size)
+{
+	const Wire__Vm *vm = state_vm_named(state, ask->name);
+	const char *volume =
+		vm && ask->move ? volume_unmarked_on_owner(state, vm, ask->move->target) : NULL;
+
+	if (!volume)
+		return WIRE__VERDICT__CODE__OK;
+	record_linef(why, size, MSG_DISK_MOVE_OWNER_UNMARKED, ask->move->target, volume,
+		     node_name(state, vm->owner), volume);
+	return WIRE__VERDICT__CODE__NOT_READY;
 }
 
 /*
@@ -359,6 +374,8 @@ static Wire__Verdict__Code request_prepare(struct core *core, Wire__Command *com
 			       : WIRE__VERDICT__CODE__NO_CAPACITY;
 	case WIRE__COMMAND__BODY_SNAPSHOT_ASK:
 		return prepare_snapshot(core, command->snapshot_ask, why, size);
+	case WIRE__COMMAND__BODY_DISK_MOVE_ASK:
+		return prepare_disk_move(core->state, command->disk_move_ask, why, size);
 	case WIRE__COMMAND__BODY_BACKUP_ASK:
 		return prepare_backup(core, command->backup_ask, why, size);
 	case WIRE__COMMAND__BODY_FENCE_TEST:

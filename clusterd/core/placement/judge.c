@@ -111,7 +111,7 @@ static const char *way_blocked(const struct judge *judge, const Wire__Vm *vm, en
 		record_linef(room, size, MSG_JUDGE_UNRESPONSIVE, vm->name);
 	else if (would_stay_saved(judge->state, way))
 		record_linef(room, size, MSG_JUDGE_NO_RESTORE_IN_HALT);
-	else if ((volume = volume_unmarked_on_owner(judge->state, vm)))
+	else if ((volume = volume_unmarked_on_owner(judge->state, vm, NULL)))
 		/* QEMU opens a disk again by its path in order to hand it over. */
 		record_linef(room, size, MSG_JUDGE_SOURCE_UNMARKED, volume, owner->name);
 	else if (way == JUDGE_LIVE &&
@@ -421,8 +421,8 @@ uint32_t judge_move(const struct judge *judge, const Wire__Vm *vm, enum judge_wa
 		record_linef(ret_why, size, MSG_JUDGE_CANNOT_LEAVE, vm->name, obstacle);
 		return 0;
 	}
-	if (!to &&
-	    (party.n > 1 || would_stay_saved(state, way) || volume_unmarked_on_owner(state, vm)))
+	if (!to && (party.n > 1 || would_stay_saved(state, way) ||
+		    volume_unmarked_on_owner(state, vm, NULL)))
 		return best_for_party(judge, &party, way, ret_why, size);
 	if (!to)
 		return place_one(state, judge->loads, judge->ready, vm,

@@ -37,7 +37,16 @@ bool volume_is_mounted(const Wire__Volume *volume)
 	return kind && kind->mounted;
 }
 
-const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *vm)
+static bool is_unmarked_on(const Wire__Volume *volume, const Wire__NodeFacts *facts)
+{
+	for (size_t i = 0; volume && i < facts->n_unmarked_volumes; i++)
+		if (strcmp(facts->unmarked_volumes[i], volume->name) == 0)
+			return true;
+	return false;
+}
+
+const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *vm,
+				     const char *target)
 {
 	const Wire__Node *owner = state_node(state, vm->owner);
 	const Wire__NodeFacts *facts = owner ? owner->facts : NULL;
@@ -46,13 +55,12 @@ const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *
 	if (!facts || !facts->n_unmarked_volumes || !runs || vm->phase != WIRE__VM__PHASE__RUN)
 		return NULL;
 	for (size_t i = 0; i < runs->n_disks; i++) {
-		const Wire__Volume *volume = volume_of_path(state, runs->disks[i]->source);
+		const Wire__Disk *disk = runs->disks[i];
+		const Wire__Volume *volume = volume_of_path(state, disk->source);
 
-		if (!volume || runs->disks[i]->cdrom)
-			continue;
-		for (size_t k = 0; k < facts->n_unmarked_volumes; k++)
-			if (strcmp(facts->unmarked_volumes[k], volume->name) == 0)
-				return volume->name;
+		if (!disk->cdrom && (!target || strcmp(disk->target, target) == 0) &&
+		    is_unmarked_on(volume, facts))
+			return volume->name;
 	}
 	return NULL;
 }

@@ -23,8 +23,12 @@ const Wire__Volume *volume_of_path(const struct state *state, const char *path);
 
 /* Whether the node's facts say that its guests can use it. */
 bool volume_is_reached(const struct state *state, const Wire__Volume *volume, uint32_t node);
-/* The name of a volume with a disk of the running VM, whose mark its node lacks; NULL: none. */
-const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *vm);
+/*
+ * The name of a volume with a disk of the running VM, whose mark its node lacks; NULL: none.
+ * target: only that disk counts; NULL: all do.
+ */
+const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *vm,
+				     const char *target);
 
 /* How its LUN is reached, borrowed from the record and without the password; all 0: by itself. */
 struct volume_iscsi volume_iscsi_of(const Wire__Volume *volume);

@@ -57,7 +57,7 @@ REASONS: list[tuple[str, Callable[..., object]]] = [
     (OF_NODE + "has no working libvirt", lambda look, _, node: node in look.mute),
     (OF_NODE + "has a system disk that hangs", lambda look, _, node: has_fault(look, node, DiskHangs)),
     (OF_NODE + r"(?:cannot access|does not reach) volume (\w+)", lacks_volume),
-    (r"volume (\w+) lacks its mark on (?:the source|its) node (n\d)",
+    (r"volume (\w+) lacks its mark on (?:the source|the VM's|its) node (n\d)",
      lambda look, step, volume, node: lacks_volume(look, step, node, volume)),
     (OF_NODE + r"has no bridge '(\w+)'", lacks_bridge),
     (OF_NODE + "is not among (?:its|the VM's) owners", is_no_owner),
