@@ -113,6 +113,7 @@ static void lose_vm(struct vm_loss *loss, enum loss_cause cause, const char *why
 {
 	if (!loss->cause)
 		*loss = (struct vm_loss){ cause, mem_strdup(why) };
+	loss->is_held |= cause != LOSS_OWN && cause != LOSS_CHOSEN;
 }
 
 static void lose_all(struct survives_verdict *verdict, enum loss_cause cause, const char *why)
@@ -163,16 +164,31 @@ static void judge_proofs(const struct survives_scene *scene, struct survives_ver
 			lose_vm(&verdict->losses[i], LOSS_PROOF, why);
 }
 
+static uint64_t *starts_of(struct survives_scene *scene, const struct fate *fate)
+{
+	struct node_usage *layout = &scene->projected.layout;
+
+	return &layout->vms[node_usage_at(layout, fate->vm->id)].starts;
+}
+
+/* A VM that cannot restart leaves its node all the same, and binds no partner to that node. */
 static void place_survivors(struct survives_scene *scene, struct survives_verdict *verdict)
 {
 	_cleanup_(freep) bool *stays = mem_new_array(bool, verdict->n);
+	_cleanup_(freep) uint64_t *starts = mem_new_array(uint64_t, verdict->n);
 	_cleanup_(freep) struct outlook_cause *causes =
 		mem_new_array(struct outlook_cause, verdict->n);
 
-	for (size_t i = 0; i < verdict->n; i++)
-		stays[i] = verdict->losses[i].cause;
+	for (size_t i = 0; i < verdict->n; i++) {
+		stays[i] = verdict->losses[i].is_held;
+		starts[i] = *starts_of(scene, &verdict->fates[i]);
+		if (verdict->losses[i].cause)
+			*starts_of(scene, &verdict->fates[i]) = 0;
+	}
 	outlook_place(scene->source.state, &scene->projected, &verdict->failure, verdict->fates,
 		      verdict->n, stays, causes);
+	for (size_t i = 0; i < verdict->n; i++)
+		*starts_of(scene, &verdict->fates[i]) = starts[i];
 	outage_forecast(scene->source.state, &verdict->failure, verdict->fates, verdict->n);
 	for (size_t i = 0; i < verdict->n; i++) {
 		char why[JUDGE_WHY_SIZE];

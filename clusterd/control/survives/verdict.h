@@ -41,6 +41,7 @@ enum loss_cause {
 struct vm_loss {
 	enum loss_cause cause;
 	char *why;
+	bool is_held;		/* it stays on record as being on its node, for any of its causes */
 };
 
 struct survives_verdict {

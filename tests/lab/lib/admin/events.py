@@ -506,7 +506,7 @@ class NodeDies(Surroundings):
             if vm["node"] != self.args["node"] or has_yielded_unawares(vm["name"], before, self.meanwhile):
                 continue
             if is_protected and self.forecast and not self.forecast.get(vm["name"], {}).get("to"):
-                raise Finding("protected", f"{vm['name']} was protected, and survives had forecast its loss", vm["name"])
+                raise Finding("protected", f"{vm['name']} was protected, and survives had forecast its loss: {self.forecast}", vm["name"])
             if is_protected and not self.has_device(before) and not self.has_lun and before.cluster["settings"]["fence.self"] != "yes":
                 raise Finding("protected", f"{vm['name']} was protected on a node without a fence device")
             if (vm["name"] in promised or is_protected) and not self.meanwhile.vms[key]["node"]:
