@@ -389,6 +389,20 @@ static void say_unchecked(const struct state *state, const Wire__Vm *vm, uint32_
 	}
 }
 
+/* The start of a stopped VM is tried, because its images may have been rebased since it ran. */
+static void say_former_base(const struct state *state, const Wire__Vm *vm, const Wire__Node *node,
+			    struct buf *text)
+{
+	const char *name;
+
+	for (size_t at = 0; node && node->facts && (name = host_resource_next_below(vm, &at));)
+		if (host_resource_is_lacked(state, node->facts, name)) {
+			add_part(text, "this is true only if its disks no longer need the backing "
+				 "file %.300s, which %s lacks", name, node->name);
+			return;
+		}
+}
+
 /* A switch asks this of the definition that comes back, before the other site stops the VM. */
 static void say_no_return(const struct state *state, const struct loads *loads, uint64_t ready,
 			  const Wire__Vm *vm, struct buf *text)
@@ -551,6 +565,8 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 		verdict->node = say_place(state, loads, ready, &after, vm, &text);
 	if (vm && had_failed && *vm->image && verdict->node)
 		add_part(&text, "this is true only if its saved memory can be restored this time");
+	if (asks_for_start(command, vm))
+		say_former_base(state, vm, state_node(state, verdict->node), &text);
 	if (vm && verdict->node && command->body_case == WIRE__COMMAND__BODY_VM_ADD)
 		say_unchecked(state, vm, verdict->node, &text);
 	state_end(state, true);

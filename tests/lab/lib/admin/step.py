@@ -142,6 +142,8 @@ class Step:
         """The manual says that no plan knows of inactive disks, nor of backing files before the first start."""
         if before.hides_obstacle(self):
             return True
+        if self.plan and "no longer need the backing file" in self.plan.text and "backing file" in self.answer.text:
+            return True
         return "live-migrated here while paused" in self.answer.text or "it came here paused" in self.answer.text or \
             "backing file" in self.answer.text and not (before.record(self.vm) or {}).get("chain_last")
 
