@@ -556,7 +556,8 @@ static const struct view_field vm_fields[] = {
 	  "names of nodes that must still check whether it already runs there, before it can start",
 	  view_vm_not_looked },
 	{ "cannot_look", TEXTS,
-	  "names of nodes whose check a start needs, and whose clusterd or libvirtd is down",
+	  "names of nodes whose check a start needs, and whose clusterd or libvirtd is down, or "
+	  "which are away without a working fence device",
 	  view_vm_cannot_look },
 	{ "protected", OBJECT, "whether it would start elsewhere if its node failed now",
 	  view_vm_protected, &protected_table },

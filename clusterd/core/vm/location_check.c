@@ -115,10 +115,29 @@ static bool no_libvirt(const Wire__Node *node)
 	return node->state == WIRE__NODE__STATE__UP && node->facts && !node->facts->agent_ok;
 }
 
-bool location_check_is_blind(const Wire__Node *node)
+/* A device that was never tested may still answer, so it counts here. */
+static bool may_be_proven_off(const struct state *state, const Wire__Node *node)
 {
-	return no_libvirt(node) || node->state == WIRE__NODE__STATE__DAEMON_DOWN ||
-	       node->state == WIRE__NODE__STATE__LEFT;
+	if (state_cluster(state)->disarm)
+		return false;
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
+		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
+
+		for (size_t t = 0; t < fence->n_targets; t++)
+			if (fence->targets[t]->node == node->id && !fence->targets[t]->wrong_ms &&
+			    !fence->targets[t]->failed_ms)
+				return true;
+	}
+	return false;
+}
+
+/* Can this node not look until somebody repairs it? One that is away may be proven off instead. */
+static bool is_blind(const struct state *state, const Wire__Node *node)
+{
+	if (node->state == WIRE__NODE__STATE__UP)
+		return no_libvirt(node);
+	return node->state == WIRE__NODE__STATE__DAEMON_DOWN ||
+	       node->state == WIRE__NODE__STATE__LEFT || !may_be_proven_off(state, node);
 }
 
 uint64_t location_check_held_by(const struct state *state, const Wire__Vm *vm)
@@ -134,7 +153,7 @@ uint64_t location_check_held_by(const struct state *state, const Wire__Vm *vm)
 	for (uint64_t left = location_check_missing(state, &asked); left; left &= left - 1) {
 		const Wire__Node *node = state_node(state, (uint32_t)__builtin_ctzll(left) + 1);
 
-		if (node && location_check_is_blind(node))
+		if (node && is_blind(state, node))
 			blind |= vm_phase_bit((uint32_t)node->id);
 	}
 	return blind;

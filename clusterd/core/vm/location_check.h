@@ -70,9 +70,10 @@ bool location_check_awaited(const Wire__Vm *vm);
  * it is sought. */
 bool location_check_due(const Wire__Vm *vm, uint32_t node);
 
-/* Can this node not look until somebody mends it? One that is away may be proven off instead. */
-bool location_check_is_blind(const Wire__Node *node);
-/* The blind nodes that a start of the VM waits for, or would wait for: bit n-1. */
+/*
+ * The nodes that a start of the VM waits for, or would wait for, and that can neither look nor be
+ * proven off at present: bit n-1.
+ */
 uint64_t location_check_held_by(const struct state *state, const Wire__Vm *vm);
 
 /* Which nodes are missing and why, and what to do, as one clean line for Vm.detail. */

@@ -7,6 +7,7 @@
 #include "messages/cluster.h"
 #include "messages/half_dead.h"
 #include "messages/vm.h"
+#include "migrate/phase.h"
 #include "tests/trace/world.h"
 #include "tests/unit/trace_expect.h"
 #include "tests/unit/unit.h"
@@ -241,6 +242,33 @@ static void test_off(void)
 	TRACE_EXPECT(world, "n1: a starts\n");
 	CU_ASSERT_EQUAL(state_node(core_state(world_core(world, 1)), 3)->state,
 			WIRE__NODE__STATE__OFF);
+	world_free(world);
+}
+
+/* Plans and `why vm` name the node beforehand, unless a device will prove that it is off. */
+static void test_off_without_device(void)
+{
+	struct world *world = world_new(3);
+	const struct state *state = core_state(world_core(world, 1));
+	Wire__Vm planned = WIRE__VM__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FenceRemove fence = WIRE__FENCE_REMOVE__INIT;
+
+	world_kill_node(world, 3);
+	world_add_vm(world, "a", 512);
+	world_settle(world, 20000);
+	TRACE_EXPECT(world, "n1: a starts\n");
+	location_check_begin(&planned, UINT64_MAX);
+	CU_ASSERT_EQUAL(location_check_held_by(state, &planned), 0);
+
+	fence.name = (char *)"bmc-n3";
+	command.body_case = WIRE__COMMAND__BODY_FENCE_REMOVE;
+	command.fence_remove = &fence;
+	world_ask(world, 1, &command);
+	CU_ASSERT_EQUAL(location_check_held_by(state, &planned), vm_phase_bit(3));
+	world_add_vm(world, "b", 512);
+	world_settle(world, 60000);
+	CU_ASSERT(world_waits_for(world, "b", MSG_VM_CHECK_OFF_UNPROVEN));
 	world_free(world);
 }
 
@@ -497,7 +525,8 @@ UNIT_MAIN("clusterd/core/vm/location_check", { "nowhere", test_nowhere },
 	  { "on_witness", test_on_witness }, { "without_libvirt", test_without_libvirt },
 	  { "got_libvirt", test_got_libvirt }, { "agent_down", test_agent_down },
 	  { "agent_back", test_agent_back }, { "daemon_down", test_daemon_down },
-	  { "off", test_off }, { "left_and_off", test_left_and_off }, { "cut_off", test_cut_off },
+	  { "off", test_off }, { "off_without_device", test_off_without_device },
+	  { "left_and_off", test_left_and_off }, { "cut_off", test_cut_off },
 	  { "vouched", test_vouched }, { "boots_meanwhile", test_boots_meanwhile },
 	  { "moved_by_hand", test_moved_by_hand }, { "repaired_by_hand", test_repaired_by_hand },
 	  { "failover", test_failover }, { "faults", test_faults })
