@@ -456,11 +456,13 @@ class NodeDies(Surroundings):
         assert not world.lab.is_on(self.args["node"])
         self.answer = world.ctl("node", "confirm-dead", self.args["node"], "--yes", f"{self.args['node']}-is-off")
 
-    def strike(self, world, before):
+    def has_left(self, before):
         """The manual gives a node whose clusterd was stopped ten minutes, unless somebody confirms its death."""
-        has_left = any(node["name"] == self.args["node"] and node["state"] == "left" for node in before.nodes)
+        return any(node["name"] == self.args["node"] and node["state"] == "left" for node in before.nodes)
+
+    def strike(self, world, before):
         world.do("kill", self.args["node"])
-        if has_left or not self.has_device(before):
+        if self.has_left(before) or not self.has_device(before):
             self.confirm(world)
 
     def do(self, world, before, with_plan):
@@ -525,6 +527,9 @@ class NodeIsCut(NodeDies):
 
     def strike(self, world, before):
         world.do("cut", self.args["node"])
+        if self.has_left(before):
+            self.await_loss(world)
+            super().strike(world, before)
 
     def do(self, world, before, with_plan):
         self.meanwhile = None
