@@ -315,7 +315,7 @@ void apply_device_fails(struct apply *apply, const Wire__Operation *op, const ch
 	const Wire__FenceTarget *target = record ? find_fence_target(record, op->node) : NULL;
 	Wire__Fence *fence;
 
-	if (!target || (target->failed_ms && !target->switched_ms))
+	if (!target || (target->failed_ms && !target->switched_ms && !target->unanswered))
 		return;
 	fence = record_copy(&record->base);
 	note_test(apply, fence, op->node, false, text);
