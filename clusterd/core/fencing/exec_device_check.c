@@ -30,6 +30,9 @@ struct device_check {
 	uint64_t due_ms;	/* of its next call */
 	bool is_slow;		/* its last call took longer than PATIENCE_MS */
 	bool has_failed;	/* at its last call */
+	bool says_off;		/* that was how it failed */
+	size_t outlet;		/* of its last call, in Fence.targets */
+	uint32_t node;		/* at that outlet */
 	uint64_t untested;	/* the nodes whose records have not been compared with that */
 	uint64_t tested_ms;	/* of the last test since its answer has changed; 0: none */
 	uint64_t pause_ms;	/* between that test and the next */
@@ -69,16 +72,36 @@ static uint32_t caller_for(const struct core *core, const Wire__Fence *fence, ui
 	return witness;
 }
 
-/* A PDU may take only one session, so it is asked for one outlet. NULL: not by this node. */
-static const Wire__FenceTarget *target_checked_here(const struct core *core,
-						    const Wire__Fence *fence)
+/* A PDU may take only one session, so one node asks it, for one outlet at a time. */
+static bool is_checked_here(const struct core *core, const Wire__Fence *fence)
 {
 	for (size_t i = 0; fence && i < fence->n_targets; i++)
 		if (is_checkable(core, fence->targets[i]))
-			return caller_for(core, fence, fence->targets[i]->node, 0) == core->node
-				       ? fence->targets[i]
-				       : NULL;
-	return NULL;
+			return caller_for(core, fence, fence->targets[i]->node, 0) == core->node;
+	return false;
+}
+
+/*
+ * The outlets take turns. One that has failed would hide the state of the whole device, so it is
+ * asked only if all have, and then first those that an answer would restore.
+ */
+static void choose_outlet(const struct core *core, const Wire__Fence *fence,
+			  struct device_check *check)
+{
+	size_t last = check->outlet;
+	int best = -1;
+
+	for (size_t i = 1; i <= fence->n_targets; i++) {
+		size_t at = (last + i) % fence->n_targets;
+		const Wire__FenceTarget *target = fence->targets[at];
+		int worth = target->failed_ms ? target->unanswered : 2;
+
+		if (worth <= best || !is_checkable(core, target))
+			continue;
+		best = worth;
+		check->outlet = at;
+		check->node = target->node;
+	}
 }
 
 /* A call that switches anything goes before all checks, and a test before those of its device. */
@@ -102,15 +125,18 @@ static void cancel_call(struct device_checks *checks, struct update *update)
 	checks->ask = 0;
 }
 
-static void note_answer(struct core *core, bool is_good)
+static void note_answer(struct core *core, Wire__AgentReply__Code code)
 {
 	struct device_checks *checks = &core->executor->device_checks;
 	struct device_check *check = idmap_get(&checks->devices, checks->device);
+	bool has_failed = code != WIRE__AGENT_REPLY__CODE__ON;
+	bool says_off = code == WIRE__AGENT_REPLY__CODE__OFF;
 
 	check->is_slow = core->now_ms >= checks->asked_ms + PATIENCE_MS;
-	if (check->has_failed == is_good)
+	if (check->has_failed != has_failed || check->says_off != says_off)
 		check->tested_ms = check->pause_ms = 0;
-	check->has_failed = !is_good;
+	check->has_failed = has_failed;
+	check->says_off = says_off;
 	if (check->tested_ms && core->now_ms < check->tested_ms + check->pause_ms)
 		return;
 	check->pause_ms =
@@ -126,15 +152,37 @@ bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentR
 	if (!ask || ask != checks->ask)
 		return false;
 	checks->ask = 0;
-	note_answer(core, reply && reply->code == WIRE__AGENT_REPLY__CODE__ON);
+	note_answer(core, reply ? reply->code : WIRE__AGENT_REPLY__CODE__FAILED);
 	reconcile_queue_hear(&core->queue, TOPIC_HERE);
 	return true;
 }
 
+/* A device that has failed is still believed when it says "off", until a test finds it wrong. */
+static bool differs_from_record(const struct device_check *check, const Wire__FenceTarget *target)
+{
+	if (check->says_off && check->node == target->node)
+		return true;
+	return check->has_failed ? !target->failed_ms : target->unanswered;
+}
+
 /*
- * A failure is confirmed by another node if there is one, because it may be this node's own.
- * True: a test is proposed, or will be in a moment.
+ * Silence is confirmed by another node, because the fault may be this node's own; but not by a
+ * witness, which may have no route to the device. A wrong "off" counts whichever node hears it.
+ * 0: this node.
  */
+static uint32_t tester_for(const struct core *core, const Wire__Fence *fence,
+			   const struct device_check *check, uint32_t node)
+{
+	uint32_t other = caller_for(core, fence, node, core->node);
+
+	if (node == core->node)
+		return other;
+	if (!other || !check->has_failed || check->says_off)
+		return 0;
+	return state_node(core->state, other)->witness ? 0 : other;
+}
+
+/* True: a test is proposed, or will be in a moment. */
 static bool propose_test(struct core *core, const Wire__Fence *fence, struct device_check *check,
 			 struct update *update)
 {
@@ -146,7 +194,7 @@ static bool propose_test(struct core *core, const Wire__Fence *fence, struct dev
 		uint64_t bit = vm_phase_bit(target->node);
 
 		if (!(check->untested & bit) || !is_checkable(core, target) ||
-		    !(check->has_failed ? !target->failed_ms : target->unanswered))
+		    !differs_from_record(check, target))
 			continue;
 		if (core_said_lately(core, &checks->said_ms, &checks->said_epoch, REPEAT_MS,
 				     update))
@@ -155,8 +203,7 @@ static bool propose_test(struct core *core, const Wire__Fence *fence, struct dev
 		check->tested_ms = core->now_ms;
 		test.name = fence->name;
 		test.node = target->node;
-		if (check->has_failed || target->node == core->node)
-			test.executor = caller_for(core, fence, target->node, core->node);
+		test.executor = tester_for(core, fence, check, target->node);
 		core_propose_body(core, &test.base, update);
 		return true;
 	}
@@ -170,10 +217,9 @@ static void check_device(struct core *core, const Wire__Fence *fence, uint64_t f
 {
 	struct device_checks *checks = &core->executor->device_checks;
 	struct device_check *check = idmap_get(&checks->devices, fence->id);
-	const Wire__FenceTarget *target = target_checked_here(core, fence);
 	uint64_t due_ms;
 
-	if (!target)
+	if (!is_checked_here(core, fence))
 		return;
 	if (!check) {
 		check = mem_new(struct device_check);
@@ -192,8 +238,9 @@ static void check_device(struct core *core, const Wire__Fence *fence, uint64_t f
 	check->due_ms += ((core->now_ms - check->due_ms) / every_ms + 1) * every_ms;
 	checks->asked_ms = core->now_ms;
 	checks->device = fence->id;
+	choose_outlet(core, fence, check);
 	checks->ask =
-		core_ask_fence(core, fence, target->node, WIRE__FENCE_CALL__ACTION__STATUS, update);
+		core_ask_fence(core, fence, check->node, WIRE__FENCE_CALL__ACTION__STATUS, update);
 }
 
 static void watch_call(struct core *core, struct update *update)
@@ -208,7 +255,7 @@ static void watch_call(struct core *core, struct update *update)
 		cancel_call(checks, update);
 	} else if (!check->is_slow && core->now_ms >= checks->asked_ms + PATIENCE_MS) {
 		cancel_call(checks, update);
-		note_answer(core, false);
+		note_answer(core, WIRE__AGENT_REPLY__CODE__FAILED);
 	} else if (!check->is_slow) {
 		update_wake(update, checks->asked_ms + PATIENCE_MS);
 	}
@@ -222,7 +269,7 @@ static void forget_devices(struct core *core, bool all, struct update *update)
 	for (size_t i = idmap_count(&checks->devices); i-- > 0;) {
 		idmap_at(&checks->devices, i, &id);
 		if (!all &&
-		    target_checked_here(core, state_get(core->state, WIRE__TABLE__TABLE_FENCE, id)))
+		    is_checked_here(core, state_get(core->state, WIRE__TABLE__TABLE_FENCE, id)))
 			continue;
 		if (id == checks->device)
 			cancel_call(checks, update);

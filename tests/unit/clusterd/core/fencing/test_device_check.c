@@ -58,6 +58,51 @@ static size_t count_operations(struct world *world)
 	return state_count(state_of(world), WIRE__TABLE__TABLE_OPERATION);
 }
 
+static unsigned last_tester(struct world *world, unsigned node)
+{
+	for (size_t i = count_operations(world); i-- > 0;) {
+		const Wire__Operation *op =
+			state_at(state_of(world), WIRE__TABLE__TABLE_OPERATION, i);
+
+		if (op->kind == WIRE__OPERATION__KIND__FENCE_TEST && op->node == node)
+			return op->to;
+	}
+	return 0;
+}
+
+/* One device with an outlet for each node takes the place of their BMCs. */
+static struct world *begin_with_pdu(void)
+{
+	static const char *const bmcs[NODES] = { "bmc-n1", "bmc-n2", "bmc-n3" };
+	struct world *world = begin(FEATURE_HALF_DEAD);
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FenceRemove remove = WIRE__FENCE_REMOVE__INIT;
+	Wire__FenceAdd add = WIRE__FENCE_ADD__INIT;
+	Wire__Fence fence = WIRE__FENCE__INIT;
+	Wire__FenceTarget outlets[NODES], *targets[NODES];
+
+	command.body_case = WIRE__COMMAND__BODY_FENCE_REMOVE;
+	command.fence_remove = &remove;
+	for (unsigned i = 0; i < NODES; i++) {
+		remove.name = (char *)bmcs[i];
+		world_ask(world, 1, &command);
+		wire__fence_target__init(&outlets[i]);
+		outlets[i].node = i + 1;
+		outlets[i].plug = (char *)bmcs[i];
+		targets[i] = &outlets[i];
+	}
+	fence.name = (char *)"pdu";
+	fence.agent = (char *)"fence_test";
+	fence.targets = targets;
+	fence.n_targets = NODES;
+	add.fence = &fence;
+	command.body_case = WIRE__COMMAND__BODY_FENCE_ADD;
+	command.fence_add = &add;
+	world_ask(world, 1, &command);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(target_of(world, NODES));
+	return world;
+}
+
 static void test_death_and_repair(void)
 {
 	struct world *world = begin(FEATURE_HALF_DEAD);
@@ -97,14 +142,51 @@ static void test_repair_outlasts_a_restart(void)
 static void test_another_node_confirms(void)
 {
 	struct world *world = begin(FEATURE_HALF_DEAD);
-	const Wire__Operation *test;
 
-	world_miswire(world, 2, true);
+	world_fence_fails(world, "no route to host");
 	pass(world, MINUTE_MS);
-	test = state_at(state_of(world), WIRE__TABLE__TABLE_OPERATION, count_operations(world) - 1);
-	CU_ASSERT_EQUAL(test->node, 2);
-	CU_ASSERT_EQUAL(test->to, 1);
+	CU_ASSERT_EQUAL(last_tester(world, 2), 1);
 	world_free(world);
+}
+
+static void test_no_witness_confirms(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+
+	world_set_node(world, "n1", "witness", "yes");
+	world_fence_fails(world, "no route to host");
+	pass(world, MINUTE_MS);
+	CU_ASSERT_EQUAL(last_tester(world, 2), 3);
+	world_free(world);
+}
+
+/* The address of a dead BMC is given to that of another server. */
+static void test_returns_as_wrong_machine(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+
+	world_fence_fails(world, "no route to host");
+	pass(world, MINUTE_MS);
+	world_miswire(world, 2, true);
+	world_fence_fails(world, NULL);
+	pass(world, MINUTE_MS);
+	CU_ASSERT(target_of(world, 2)->wrong_ms);
+	CU_ASSERT_EQUAL(last_tester(world, 2), 3);
+	world_free(world);
+}
+
+/* Any outlet may be the wrong one. */
+static void test_outlets_take_turns(void)
+{
+	for (unsigned wrong = 1; wrong <= NODES; wrong++) {
+		struct world *world = begin_with_pdu();
+
+		world_miswire(world, wrong, true);
+		pass(world, 2 * MINUTE_MS);
+		CU_ASSERT(target_of(world, wrong)->wrong_ms);
+		CU_ASSERT_EQUAL(count_failed(world), 1);
+		world_free(world);
+	}
 }
 
 static void test_off(void)
@@ -133,13 +215,14 @@ static void test_wrong_machine(void)
 }
 
 /* The device may tell the state, and lack the right to switch. */
-static void test_failed_power_off_stays(void)
+static void fail_to_power_off(uint64_t after_ms)
 {
 	struct world *world = begin(FEATURE_HALF_DEAD);
 
 	world_add_vm(world, "web", 512);
 	volume_fixture_put(world, "web", 2);
 	world_fence_fails(world, "insufficient privilege");
+	pass(world, after_ms);
 	world_kill_node(world, 2);
 	pass(world, 20000);
 	world_start_node(world, 2);
@@ -149,6 +232,12 @@ static void test_failed_power_off_stays(void)
 	CU_ASSERT_EQUAL(count_failed(world), 1);
 	CU_ASSERT(target_of(world, 2)->failed_ms);
 	world_free(world);
+}
+
+static void test_failed_power_off_stays(void)
+{
+	fail_to_power_off(0);
+	fail_to_power_off(MINUTE_MS);
 }
 
 /* The leader, n1, learns of the new epoch later than n2, which has the device's answer. */
@@ -188,6 +277,9 @@ static void test_node_dies_during_test(void)
 UNIT_MAIN("clusterd/core/fencing/device_check", { "death and repair", test_death_and_repair },
 	  { "a repair outlasts a restart", test_repair_outlasts_a_restart },
 	  { "another node confirms", test_another_node_confirms },
+	  { "no witness confirms", test_no_witness_confirms },
+	  { "it returns as a wrong machine", test_returns_as_wrong_machine },
+	  { "outlets take turns", test_outlets_take_turns },
 	  { "below level 4, or turned off", test_off }, { "a wrong machine", test_wrong_machine },
 	  { "a failed power-off stays", test_failed_power_off_stays },
 	  { "the node dies during a test", test_node_dies_during_test })
