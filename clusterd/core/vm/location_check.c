@@ -115,7 +115,7 @@ static bool no_libvirt(const Wire__Node *node)
 	return node->state == WIRE__NODE__STATE__UP && node->facts && !node->facts->agent_ok;
 }
 
-/* A device that was never tested may still answer, so it counts here. */
+/* A device that was never tested may still answer. n_told: it was asked, and gave no proof. */
 static bool may_be_proven_off(const struct state *state, const Wire__Node *node)
 {
 	if (state_cluster(state)->disarm)
@@ -125,7 +125,7 @@ static bool may_be_proven_off(const struct state *state, const Wire__Node *node)
 
 		for (size_t t = 0; t < fence->n_targets; t++)
 			if (fence->targets[t]->node == node->id && !fence->targets[t]->wrong_ms &&
-			    !fence->targets[t]->failed_ms)
+			    !fence->targets[t]->failed_ms && !fence->targets[t]->n_told)
 				return true;
 	}
 	return false;

@@ -323,6 +323,9 @@ static void test_vouched(void)
 	CU_ASSERT(world_waits_for(world, "a", MSG_VM_WAITS_FOR_CHECK, "vm=a"));
 	CU_ASSERT_STRING_EQUAL(world_accept(world, "a", CHANGED),
 			       "nothing that was changed about a waits to be accepted");
+	CU_ASSERT_EQUAL(
+		location_check_held_by(core_state(world_core(world, 1)), world_vm(world, "a")),
+		vm_phase_bit(3));
 	CU_ASSERT_STRING_EQUAL(world_accept(world, "a", WAITING),
 			       "a: taken not to run on n3, where nobody has looked");
 	world_settle(world, 2000);
