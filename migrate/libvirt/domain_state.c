@@ -160,7 +160,9 @@ static void judge_paused(virDomainPtr domain, const char *uuid, int reason,
 	observed->job = may_be_ours(domain, &job);
 	if (!observed->job && reason == VIR_DOMAIN_PAUSED_IOERROR)
 		name_disks(domain, observed);
-	if (job.type == VIR_DOMAIN_JOB_NONE && reason == VIR_DOMAIN_PAUSED_UNKNOWN)
+	/* Only its QEMU can say whether the guest sleeps, and one that hangs is not asked. */
+	if (job.type == VIR_DOMAIN_JOB_NONE && reason == VIR_DOMAIN_PAUSED_UNKNOWN &&
+	    observed->libvirt_id != hint->unresponsive_id)
 		judge_unexplained_pause(domain, observed);
 	if (observed->job || reason != VIR_DOMAIN_PAUSED_USER)
 		return;
