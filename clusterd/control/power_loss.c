@@ -9,6 +9,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
 #include "clusterd/core/survive/failure.h"
+#include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/fence.h"
@@ -39,13 +40,17 @@ bool power_loss_is_covered(const struct view_source *source, const Wire__Vm *vm,
 {
 	const Wire__Node *owner = vm->owner ? state_node(source->state, vm->owner) : NULL;
 	const Wire__Fence *fence = owner ? only_built_in(source->state, vm->owner) : NULL;
+	const struct failure failure = { FAILURE_POWER, owner ? vm_phase_bit(vm->owner) : 0 };
 	_cleanup_(freep) char *advice = NULL;
+	char word[AFFINITY_WORD_MAX + 1];
+	const Wire__Vm *left = vm;
 
 	ret_why[0] = '\0';
-	if (!fence || proof_needs_no_device(source->state, owner) ||
-	    (proof_can_cut_off(source->state) && volume_could_cut_off(source->state, vm)))
+	if (fence && failure_has_proof(source->state, &failure, vm, vm->owner))
+		left = failure_partner_left(source->state, &failure, vm, word);
+	if (!fence || !left)
 		return true;
-	advice = what_to_do(source->state, volume_could_cut_off(source->state, vm));
+	advice = what_to_do(source->state, volume_could_cut_off(source->state, left));
 	snprintf(ret_why, size, MSG_POWER_LOSS_VM, owner->name, fence->name, advice);
 	return false;
 }

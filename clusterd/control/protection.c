@@ -25,6 +25,7 @@
 #include "messages/half_dead.h"
 #include "messages/judge.h"
 #include "messages/stuck.h"
+#include "messages/surroundings.h"
 #include "messages/survive.h"
 #include "messages/vm.h"
 #include "messages/witness.h"
@@ -707,6 +708,19 @@ static bool others_take_over(const struct view_source *source, const Wire__Vm *v
 	       others_can_act(source, owner, ret_why, size);
 }
 
+static bool partners_are_freed(const struct view_source *source, const Wire__Vm *vm, char *ret_why,
+			       size_t size)
+{
+	const struct failure failure = { FAILURE_NODE, vm_phase_bit(vm->owner) };
+	char word[AFFINITY_WORD_MAX + 1];
+	const Wire__Vm *left = failure_partner_left(source->state, &failure, vm, word);
+
+	if (left)
+		record_linef(ret_why, size, MSG_PROTECT_PARTNER_LEFT, left->name, word,
+			     node_name(source->state, vm->owner), left->name);
+	return !left;
+}
+
 enum protection protect_judge(const struct view_source *source, const Wire__Vm *vm,
 			      char *ret_why, size_t size)
 {
@@ -726,6 +740,7 @@ enum protection protect_judge(const struct view_source *source, const Wire__Vm *
 		return NOT_PROTECTED;
 	if (why || !is_looked_after(source, vm, owner, ret_why, size) ||
 	    !others_take_over(source, vm, owner, ret_why, size) ||
+	    !partners_are_freed(source, vm, ret_why, size) ||
 	    protect_judge_restart(source, vm, vm->owner, ret_why, size) != PROTECTED ||
 	    !keeps_its_place(source, vm, ret_why, size))
 		return NOT_PROTECTED;

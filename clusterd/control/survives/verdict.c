@@ -155,6 +155,11 @@ static void judge_proofs(const struct survives_scene *scene, struct survives_ver
 	char why[JUDGE_WHY_SIZE], unused[JUDGE_WHY_SIZE];
 	bool by_luns;
 
+	/* The node's lease is a proof for all VMs but the unmanaged ones. */
+	for (size_t i = 0; i < verdict->n; i++)
+		if (verdict->fates[i].from == node && verdict->fates[i].vm->unmanaged)
+			verdict->losses[i].is_held |= !failure_has_proof(
+				source->state, &verdict->failure, verdict->fates[i].vm, node);
 	if (protect_is_proven(source, &verdict->failure, node, false, why, sizeof(why)))
 		return;
 	by_luns = protect_is_proven(source, &verdict->failure, node, true, unused, sizeof(unused));

@@ -10,6 +10,7 @@
 #include "clusterd/core/log/voters.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/settings.h"
+#include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
@@ -224,4 +225,26 @@ bool failure_frees(const struct state *state, const struct failure_times *times,
 	*ret = by_luns && (are_luns_better || !times->has_node_proof) ? times->of_luns
 								      : times->of_node;
 	return true;
+}
+
+bool failure_has_proof(const struct state *state, const struct failure *failure,
+		       const Wire__Vm *vm, uint32_t node)
+{
+	return failure_device(state, failure, node) ||
+	       (proof_can_cut_off(state) && volume_could_cut_off(state, vm)) ||
+	       (!vm->unmanaged && proof_needs_no_device(state, state_node(state, node)));
+}
+
+const Wire__Vm *failure_partner_left(const struct state *state, const struct failure *failure,
+				     const Wire__Vm *vm, char *ret_word)
+{
+	for (size_t i = 0; *vm->together && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		if (*other->together && vm_holds(other, vm->owner) &&
+		    !failure_has_proof(state, failure, other, vm->owner) &&
+		    affinity_binds(state, vm, other, ret_word))
+			return other;
+	}
+	return NULL;
 }

@@ -42,6 +42,17 @@ bool failure_hits(const struct failure *failure, const Wire__Vm *vm);
 const Wire__Fence *failure_device(const struct state *state, const struct failure *failure,
 				  uint32_t node);
 
+/* Would a tested device, a cut from its LUNs or the node's lease prove that the VM has ended? */
+bool failure_has_proof(const struct state *state, const struct failure *failure,
+		       const Wire__Vm *vm, uint32_t node);
+
+/*
+ * A VM on the same node for which there would be no such proof, and with which this one must be
+ * together; NULL: none. ret_word: their label, of AFFINITY_WORD_MAX + 1 bytes.
+ */
+const Wire__Vm *failure_partner_left(const struct state *state, const struct failure *failure,
+				     const Wire__Vm *vm, char *ret_word);
+
 /* The settings of Corosync, as a node that is up has reported them; NULL: none has. */
 const Wire__RingTiming *failure_ring_timing(const struct state *state);
 

@@ -57,7 +57,7 @@ static void test_proofs(void)
 		struct core *core = control_fixture_core(0, 0);
 		Wire__Essence essence = WIRE__ESSENCE__INIT;
 		Wire__Disk disk = WIRE__DISK__INIT, *disks[] = { &disk };
-		Wire__Vm vm = { .owner = 1, .essence = &essence };
+		Wire__Vm vm = { .owner = 1, .essence = &essence, .together = (char *)"" };
 		struct view_source source;
 		char why[JUDGE_WHY_SIZE];
 		bool covered;
@@ -80,4 +80,36 @@ static void test_proofs(void)
 	}
 }
 
-UNIT_MAIN("clusterd/control/power_loss", { "proofs", test_proofs })
+/* The LUN refuses the VM's writes, but nothing proves that its partner has ended. */
+static void test_partner(void)
+{
+	struct core *core = control_fixture_core(0, 0);
+	Wire__Essence essence = WIRE__ESSENCE__INIT;
+	Wire__Disk disk = WIRE__DISK__INIT, *disks[] = { &disk };
+	Wire__Vm vm = { .owner = 1, .essence = &essence, .together = (char *)"t" };
+	Wire__Vm partner = WIRE__VM__INIT;
+	Wire__Holder holder = WIRE__HOLDER__INIT, *holders[] = { &holder };
+	struct view_source source;
+	char why[JUDGE_WHY_SIZE];
+
+	control_fixture_voters(core, 3);
+	control_fixture_host(core, 1, WIRE__NODE__STATE__UP, false);
+	load_fence(core, 90, "fence_ipmilan", true);
+	load_volume(core, "3600");
+	disk.source = (char *)"/clusterstorage/data1/web1/vda.raw";
+	essence.disks = disks;
+	essence.n_disks = 1;
+	source = control_fixture_source(core);
+	CU_ASSERT(power_loss_is_covered(&source, &vm, why, sizeof(why)));
+	partner.id = 70;
+	partner.name = (char *)"partner";
+	partner.together = vm.together;
+	holder.node = 1;
+	partner.maybe = holders;
+	partner.n_maybe = 1;
+	control_fixture_load(core, WIRE__TABLE__TABLE_VM, partner.id, &partner.base);
+	CU_ASSERT_FALSE(power_loss_is_covered(&source, &vm, why, sizeof(why)));
+	core_free(core);
+}
+
+UNIT_MAIN("clusterd/control/power_loss", { "proofs", test_proofs }, { "partner", test_partner })

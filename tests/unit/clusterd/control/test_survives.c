@@ -3,6 +3,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/control/protection.h"
 #include "clusterd/core/fencing/incident.h"
 #include "tests/trace/world.h"
 #include "tests/unit/control_fixture.h"
@@ -185,9 +186,50 @@ static void test_admission_by_domain(void)
 	world_free(world);
 }
 
+static bool is_protected(struct world *world, const char *vm)
+{
+	struct view_source source = control_fixture_source((struct core *)world_core(world, 1));
+	char why[JUDGE_WHY_SIZE];
+
+	return protect_judge(&source, world_vm(world, vm), why, sizeof(why)) == PROTECTED;
+}
+
+/* Without a fence device the partner stays on the dead node, and the other VM waits for it. */
+static void partner_stays(struct world *world, const char *vm)
+{
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__FenceRemove fence = WIRE__FENCE_REMOVE__INIT;
+
+	world_set(world, "db", "together", "t");
+	world_set(world, "web", "together", "t");
+	world_settle(world, 20000);
+	CU_ASSERT(is_protected(world, vm));
+	fence.name = (char *)"bmc-n2";
+	command.body_case = WIRE__COMMAND__BODY_FENCE_REMOVE;
+	command.fence_remove = &fence;
+	world_ask(world, 1, &command);
+	CU_ASSERT_FALSE(is_protected(world, vm));
+	CU_ASSERT_EQUAL(field_number(row_of(world, "node/n2", ""), "back"), 0);
+	world_kill_node(world, 2);
+	world_settle(world, 600000);
+	CU_ASSERT_FALSE(world_runs(world, vm));
+	world_free(world);
+}
+
+static void test_partner_without_proof(void)
+{
+	struct world *world = begin(3, "nfs");
+
+	world_set_cluster(world, "fence.self", "yes");
+	world_set(world, "db", "managed", "no");
+	partner_stays(world, "web");
+	partner_stays(begin(3, "gfs2"), "db");
+}
+
 UNIT_MAIN("clusterd/control/survives",
 	  { "witness", test_witness },
 	  { "volumes", test_volumes },
+	  { "partner-without-proof", test_partner_without_proof },
 	  { "planned-work", test_planned_work },
 	  { "vote-is-handed-over", test_vote_is_handed_over },
 	  { "times", test_times },
