@@ -72,7 +72,9 @@ static void cell_tested(struct table *table, const json_t *fence)
 			mem_printf("failed %s", show_time(text, failed_ms));
 
 		table_cell_toned(table, TABLE_WARN, failed);
-	} else if (is_missing || !tested_ms)
+	} else if (field_number(fence, "silent_to"))
+		table_cell_toned(table, TABLE_WARN, "does not answer");
+	else if (is_missing || !tested_ms)
 		table_cell_toned(table, TABLE_WARN, tested_ms ? "not for all nodes" : "never");
 	else
 		table_cell_toned(table, TABLE_GOOD, show_time(text, tested_ms));

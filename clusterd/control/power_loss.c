@@ -20,7 +20,7 @@ static const Wire__Fence *only_built_in(const struct state *state, uint32_t node
 {
 	const struct failure failure = { FAILURE_POWER, vm_phase_bit(node) };
 
-	return failure_device(state, &failure, node) ? NULL : node_proving_device(state, node);
+	return failure_device(state, &failure, node) ? NULL : node_answering_device(state, node);
 }
 
 /* The caller frees the advice. is_for_luns: a proof that covers only VMs on LUNs would help. */

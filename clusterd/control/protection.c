@@ -77,12 +77,15 @@ static void say_device(const struct state *state, const Wire__Fence *fence, uint
 	if (fence_is_inherited(fence, node))
 		snprintf(ret_why, size, MSG_PROTECT_INHERITED, name, fence->name, fence->name,
 			 name);
+	else if (fence_is_tested(fence, node))
+		snprintf(ret_why, size, MSG_PROTECT_SILENT, name, fence->name,
+			 node_name(state, fence->silent_to), fence->name, which);
 	else
 		snprintf(ret_why, size, has_failed ? MSG_PROTECT_FAILED : MSG_PROTECT_UNTESTED,
 			 name, fence->name, fence->name, which);
 }
 
-/* The first device for the node whose last test failed; NULL: there is none. */
+/* The first device for the node whose last test failed, or that is silent since; NULL: none. */
 static const Wire__Fence *failed_device(const struct state *state, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
@@ -91,6 +94,7 @@ static const Wire__Fence *failed_device(const struct state *state, uint32_t node
 		for (size_t t = 0; t < fence->n_targets; t++)
 			if (fence->targets[t]->node == node &&
 			    (fence->targets[t]->failed_ms ||
+			     (fence->silent_to && fence_is_tested(fence, node)) ||
 			     fence->targets[t]->wrong_ms > FENCE_INHERITED))
 				return fence;
 	}
@@ -102,7 +106,7 @@ static bool has_device(const struct state *state, uint32_t node, char *ret_why, 
 {
 	const Wire__Fence *failed = failed_device(state, node), *any = node_device(state, node);
 
-	if (node_proving_device(state, node))
+	if (node_answering_device(state, node))
 		return true;
 	if (any)
 		say_device(state, failed ? failed : any, node, failed, ret_why, size);
@@ -172,7 +176,7 @@ void protect_node(const struct state *state, uint32_t node, char *ret_why, size_
 static bool others_have_key(const struct view_source *source, const Wire__Node *owner,
 			    char *ret_why, size_t size)
 {
-	const Wire__Fence *fence = node_proving_device(source->state, (uint32_t)owner->id);
+	const Wire__Fence *fence = node_answering_device(source->state, (uint32_t)owner->id);
 
 	if (!fence || !fence->secret.len || proof_needs_no_device(source->state, owner))
 		return true;
@@ -592,7 +596,7 @@ static bool is_provable_after(const struct view_source *source, const struct fai
 			      const Wire__Node *node, bool by_cut, char *ret_why, size_t size)
 {
 	if (!by_cut && !proof_needs_no_device(source->state, node) &&
-	    node_proving_device(source->state, (uint32_t)node->id) &&
+	    node_answering_device(source->state, (uint32_t)node->id) &&
 	    !failure_device(source->state, failure, (uint32_t)node->id)) {
 		snprintf(ret_why, size, MSG_SURVIVES_DARK, node->name);
 		return false;

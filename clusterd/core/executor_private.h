@@ -192,7 +192,7 @@ struct device_checks {
 	uint64_t device, asked_ms;	/* of the last call */
 	uint64_t every_ms;		/* the period by which they are due; 0: none */
 	uint64_t yield_until_ms;	/* no call begins before that */
-	uint64_t said_ms, said_epoch;	/* of the last test that was proposed */
+	uint64_t said_ms, said_epoch;	/* of the last finding that was proposed */
 };
 
 /* The stale images that this node removes from a volume, one file after the other. */

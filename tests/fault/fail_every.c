@@ -488,6 +488,8 @@ static void tell_of_half_dead_nodes(void)
 	ask("{'objections': {}}");
 	ask("{'disk_failure': {'hangs': true}}");
 	ask("{'disk_failure': {}}");
+	ask("{'device_check': {'device': 1, 'silent': true}}");
+	ask("{'device_check': {'device': 1}}");
 }
 
 static void tell_story(void)

@@ -23,7 +23,7 @@ static void remedy_proof(const struct view_source *source, const struct failure 
 
 	if (disarm_left_ms(state, source->standing.clock_ms))
 		buf_append_str(command, "clusterctl arm");
-	else if (!is_dark && device && !node_proving_device(state, id))
+	else if (!is_dark && device && !node_answering_device(state, id))
 		buf_printf(command, "clusterctl fence test %s %s", device->name, node);
 	else if (failure_device(state, failure, id) && !fence_budget_left(&budget))
 		buf_printf(command, "clusterctl settings set fence.budget %u",

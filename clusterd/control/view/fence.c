@@ -15,8 +15,6 @@ static const struct view_field target_fields[] = {
 	{ "plug", TEXT, "the node's plug or name on the device" },
 	{ "tested_ms", NUMBER, "when the last test for this node succeeded; 0: it did not" },
 	{ "failed_ms", NUMBER, "when the last test for this node failed; 0: it did not" },
-	{ "unanswered", BOOLEAN,
-	  "that test only got no answer, so it is repeated as soon as the device answers" },
 	{ "switched_ms", NUMBER, "when the device last cut the node's power; 0: never" },
 	{ "unswitched_ms", NUMBER,
 	  "when the device failed to cut the power in a test; 0: no failure" },
@@ -63,6 +61,8 @@ static const struct view_field fence_fields[] = {
 	{ "tested_ms", NUMBER, "when its last test succeeded; 0: it failed, or there was none" },
 	{ "test_result", TEXT, "the result of its last test" },
 	{ "test_node", NUMBER, "the id of the node that was last tested; 0: never tested" },
+	{ "silent_to", NUMBER,
+	  "the id of the node whose last three regular checks got no answer; 0: none" },
 	{ 0 },
 };
 const struct view_table view_fence = { "Fence device", &wire__fence__descriptor, fence_fields };

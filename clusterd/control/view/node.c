@@ -619,7 +619,7 @@ static json_t *view_node_fenceable(const struct view *view)
 	const Wire__Node *node = view->record;
 
 	return json_boolean(proof_needs_no_device(state, node) ||
-			    node_proving_device(state, (uint32_t)node->id));
+			    node_answering_device(state, (uint32_t)node->id));
 }
 
 static const struct view_field watched_fields[] = {

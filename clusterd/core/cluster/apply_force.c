@@ -196,6 +196,7 @@ static void void_fence(struct apply *apply, const Wire__Fence *record)
 	Wire__Fence *fence = apply_edit_fence(apply, record->id);
 
 	fence->tested_ms = 0;
+	fence->silent_to = 0;
 	fence->test_node = 0;
 	record_text(&fence->test_result, "");
 	for (size_t i = 0; i < fence->n_targets; i++) {
@@ -204,7 +205,6 @@ static void void_fence(struct apply *apply, const Wire__Fence *record)
 		target->n_told = 0;
 		target->told_asked = false;
 		target->tested_ms = target->failed_ms = 0;
-		target->unanswered = false;
 		target->switched_ms = 0;
 		if (!target->wrong_ms)
 			target->unswitched_ms = 0;

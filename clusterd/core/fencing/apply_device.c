@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/fence.h"
+#include "messages/surroundings.h"
 #include "wire/limits.h"
 
 enum {
@@ -159,7 +160,7 @@ static bool fence_ok(struct apply *apply, const Wire__Fence *fence, const Wire__
 static void forget_test(Wire__Fence *fence)
 {
 	fence->tested_ms = 0;
-	fence->test_node = 0;
+	fence->test_node = fence->silent_to = 0;
 	record_text(&fence->test_result, "");
 }
 
@@ -169,7 +170,6 @@ static void forget_answers(Wire__FenceTarget *target)
 	target->told_asked = false;
 	target->wrong_ms = 0;
 	target->tested_ms = target->failed_ms = 0;
-	target->unanswered = false;
 	target->switched_ms = target->unswitched_ms = 0;
 	target->off_took_ms = 0;
 }
@@ -233,7 +233,6 @@ static void keep_failures(Wire__Fence *fence, const Wire__Fence *old)
 			    !old->targets[o]->failed_ms)
 				continue;
 			fence->targets[i]->failed_ms = old->targets[o]->failed_ms;
-			fence->targets[i]->unanswered = old->targets[o]->unanswered;
 			record_text(&fence->test_result, MSG_FENCE_CHANGED_SINCE);
 		}
 }
@@ -343,4 +342,26 @@ void apply_fences_inherit(struct apply *apply, uint32_t from, uint32_t to)
 		}
 		record_free(fence);
 	}
+}
+
+void apply_device_check(struct apply *apply)
+{
+	const Wire__DeviceCheck *check = apply->command->device_check;
+	const Wire__Fence *record =
+		state_get(apply->state, WIRE__TABLE__TABLE_FENCE, check->device);
+	const char *node = node_name(apply->state, apply->command->node);
+	Wire__Fence *fence;
+
+	if (!record || check->silent == (record->silent_to != 0))
+		return;
+	fence = record_copy(&record->base);
+	fence->silent_to = check->silent ? apply->command->node : 0;
+	if (check->silent)
+		apply_event(apply, WIRE__EVENT__SEVERITY__ERROR, 0, "fencing", MSG_FENCE_SILENT,
+			    fence->name, node, fence->name);
+	else
+		apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "fencing", MSG_FENCE_ANSWERS,
+			    fence->name, node);
+	state_put(apply->state, WIRE__TABLE__TABLE_FENCE, fence->id, &fence->base, apply->update);
+	record_free(fence);
 }

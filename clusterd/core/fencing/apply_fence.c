@@ -303,7 +303,8 @@ static void note_test(struct apply *apply, Wire__Fence *fence, uint32_t node, bo
 
 	fence->tested_ms = target->tested_ms = good ? apply->command->time_ms : 0;
 	target->failed_ms = good ? 0 : apply->command->time_ms;
-	target->unanswered = false;
+	if (good)
+		fence->silent_to = 0;
 	fence->test_node = node;
 	record_text(&fence->test_result, text);
 }
@@ -315,7 +316,7 @@ void apply_device_fails(struct apply *apply, const Wire__Operation *op, const ch
 	const Wire__FenceTarget *target = record ? find_fence_target(record, op->node) : NULL;
 	Wire__Fence *fence;
 
-	if (!target || (target->failed_ms && !target->switched_ms && !target->unanswered))
+	if (!target || (target->failed_ms && !target->switched_ms))
 		return;
 	fence = record_copy(&record->base);
 	note_test(apply, fence, op->node, false, text);
@@ -440,6 +441,7 @@ static void device_works(struct apply *apply, const Wire__Operation *op, const c
 	if (!target || (op->status_only && (target->tested_ms || target->unswitched_ms)))
 		return;
 	fence = record_copy(&record->base);
+	fence->silent_to = 0;
 	if (!target->tested_ms) {
 		tell_test(apply, op, record, true, text);
 		note_test(apply, fence, op->node, true, text);
@@ -527,7 +529,6 @@ static void test_result(struct apply *apply, const Wire__Operation *op,
 	Wire__FenceTarget *target;
 	Wire__Fence *fence;
 	char why[WHY_SIZE];
-	bool unanswered;
 
 	if (!record || !find_fence_target(record, op->node) || (op->first && !result->ok))
 		return;
@@ -538,12 +539,8 @@ static void test_result(struct apply *apply, const Wire__Operation *op,
 		say_wrong(apply, fence, target, result->off && was_up(apply, op), why, sizeof(why));
 		text = why;
 	}
-	/* An earlier failure to switch stays the cause, so that no mere answer ends it. */
-	unanswered = apply_has(apply, FEATURE_HALF_DEAD) && !result->ok &&
-		     (!target->failed_ms || target->unanswered);
 	note_test(apply, fence, op->node,
 		  result->ok && !target->wrong_ms && !target->unswitched_ms, text);
-	target->unanswered = unanswered;
 	tell_test(apply, op, record, fence->tested_ms, fence->test_result);
 	apply_op_end(apply, op->id,
 		     fence->tested_ms ? WIRE__OPERATION__OUTCOME__DONE

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Asks each fence device for the power state every fence.check_s, so that a dead one does not count
- * as protection until it is needed. An answer proves nothing and is not recorded. If it differs
- * from the device's record, an ordinary test follows, and only that one changes the record.
+ * as protection until it is needed. An answer proves nothing, and a missing one fails no test: a
+ * break in the management network must not cost a vote. Only a device that calls a running node off
+ * is tested, because its word could start a VM twice.
  */
 #include "clusterd/core/executor_private.h"
 
@@ -16,26 +17,24 @@
 #include "clusterd/core/state/feature.h"
 
 enum {
-	/* The agent of a dead BMC needs 20 s to give up, and so does the test that follows. */
+	MISSES_MAX = 3,
+	/* The agent of a dead BMC needs 20 s to give up, and three of those take too long. */
 	PATIENCE_MS = 8000,
+	/* Between two calls that may be missed, and between two proposals. */
 	REPEAT_MS = 1000,
-	/* Tests that change nothing, as when only this node cannot reach the device, get rarer. */
-	PAUSE_FIRST_MS = 60 * 1000,
-	PAUSE_MAX_MS = 3600 * 1000,
 	/* Corosync has given a silent node up by then, unless its token timeout was raised. */
 	YIELD_MS = 30000,
 };
 
 struct device_check {
-	uint64_t due_ms;	/* of its next call */
-	bool is_slow;		/* its last call took longer than PATIENCE_MS */
-	bool has_failed;	/* at its last call */
-	bool says_off;		/* that was how it failed */
+	uint64_t due_ms;	/* of its next regular call */
+	uint64_t again_ms;	/* of the call that follows a missed one; 0: none does */
+	unsigned misses;	/* in a row, up to MISSES_MAX */
+	bool is_slow;		/* its last answer took longer than PATIENCE_MS */
+	bool says_off;		/* in its last answer */
+	bool is_compared;	/* the result of its last call, with its record */
 	size_t outlet;		/* of its last call, in Fence.targets */
 	uint32_t node;		/* at that outlet */
-	uint64_t untested;	/* the nodes whose records have not been compared with that */
-	uint64_t tested_ms;	/* of the last test since its answer has changed; 0: none */
-	uint64_t pause_ms;	/* between that test and the next */
 };
 
 static bool is_checkable(const struct core *core, const Wire__FenceTarget *target)
@@ -81,26 +80,24 @@ static bool is_checked_here(const struct core *core, const Wire__Fence *fence)
 	return false;
 }
 
-/*
- * The outlets take turns. One that has failed would hide the state of the whole device, so it is
- * asked only if all have, and then first those that an answer would restore.
- */
+/* The outlets take turns. One whose test has failed says little of the device, and comes last. */
 static void choose_outlet(const struct core *core, const Wire__Fence *fence,
 			  struct device_check *check)
 {
 	size_t last = check->outlet;
-	int best = -1;
+	bool has_any = false;
 
 	for (size_t i = 1; i <= fence->n_targets; i++) {
 		size_t at = (last + i) % fence->n_targets;
 		const Wire__FenceTarget *target = fence->targets[at];
-		int worth = target->failed_ms ? target->unanswered : 2;
 
-		if (worth <= best || !is_checkable(core, target))
+		if (!is_checkable(core, target) || (has_any && target->failed_ms))
 			continue;
-		best = worth;
+		has_any = true;
 		check->outlet = at;
 		check->node = target->node;
+		if (!target->failed_ms)
+			return;
 	}
 }
 
@@ -129,20 +126,15 @@ static void note_answer(struct core *core, Wire__AgentReply__Code code)
 {
 	struct device_checks *checks = &core->executor->device_checks;
 	struct device_check *check = idmap_get(&checks->devices, checks->device);
-	bool has_failed = code != WIRE__AGENT_REPLY__CODE__ON;
-	bool says_off = code == WIRE__AGENT_REPLY__CODE__OFF;
 
-	check->is_slow = core->now_ms >= checks->asked_ms + PATIENCE_MS;
-	if (check->has_failed != has_failed || check->says_off != says_off)
-		check->tested_ms = check->pause_ms = 0;
-	check->has_failed = has_failed;
-	check->says_off = says_off;
-	if (check->tested_ms && core->now_ms < check->tested_ms + check->pause_ms)
-		return;
-	check->pause_ms =
-		check->tested_ms ? MIN(2 * check->pause_ms, PAUSE_MAX_MS) : PAUSE_FIRST_MS;
-	check->tested_ms = 0;
-	check->untested = UINT64_MAX;
+	check->says_off = code == WIRE__AGENT_REPLY__CODE__OFF;
+	check->is_compared = false;
+	if (check->says_off || code == WIRE__AGENT_REPLY__CODE__ON) {
+		check->is_slow = core->now_ms >= checks->asked_ms + PATIENCE_MS;
+		check->misses = 0;
+	} else if (check->misses < MISSES_MAX && ++check->misses < MISSES_MAX) {
+		check->again_ms = core->now_ms + REPEAT_MS;
+	}
 }
 
 bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply)
@@ -157,57 +149,39 @@ bool exec_device_check_reply(struct core *core, uint64_t ask, const Wire__AgentR
 	return true;
 }
 
-/* A device that has failed is still believed when it says "off", until a test finds it wrong. */
-static bool differs_from_record(const struct device_check *check, const Wire__FenceTarget *target)
-{
-	if (check->says_off && check->node == target->node)
-		return true;
-	return check->has_failed ? !target->failed_ms : target->unanswered;
-}
-
-/*
- * Silence is confirmed by another node, because the fault may be this node's own; but not by a
- * witness, which may have no route to the device. A wrong "off" counts whichever node hears it.
- * 0: this node.
- */
-static uint32_t tester_for(const struct core *core, const Wire__Fence *fence,
-			   const struct device_check *check, uint32_t node)
-{
-	uint32_t other = caller_for(core, fence, node, core->node);
-
-	if (node == core->node)
-		return other;
-	if (!other || !check->has_failed || check->says_off)
-		return 0;
-	return state_node(core->state, other)->witness ? 0 : other;
-}
-
-/* True: a test is proposed, or will be in a moment. */
-static bool propose_test(struct core *core, const Wire__Fence *fence, struct device_check *check,
+/* A wrong "off" counts whichever node hears it, so this node repeats the question if it may. */
+static void propose_test(struct core *core, const Wire__Fence *fence, uint32_t node,
 			 struct update *update)
 {
+	Wire__FenceTest test = WIRE__FENCE_TEST__INIT;
+
+	test.name = fence->name;
+	test.node = node;
+	if (node == core->node)
+		test.executor = caller_for(core, fence, node, node);
+	core_propose_body(core, &test.base, update);
+}
+
+/* Proposes once what the last call has found, if that is news. True: it must wait a moment. */
+static bool report(struct core *core, const Wire__Fence *fence, struct device_check *check,
+		   struct update *update)
+{
 	struct device_checks *checks = &core->executor->device_checks;
+	Wire__DeviceCheck found = WIRE__DEVICE_CHECK__INIT;
+	bool is_news = fence->silent_to ? !check->misses : check->misses == MISSES_MAX;
 
-	for (size_t i = 0; check->untested && i < fence->n_targets; i++) {
-		const Wire__FenceTarget *target = fence->targets[i];
-		Wire__FenceTest test = WIRE__FENCE_TEST__INIT;
-		uint64_t bit = vm_phase_bit(target->node);
-
-		if (!(check->untested & bit) || !is_checkable(core, target) ||
-		    !differs_from_record(check, target))
-			continue;
-		if (core_said_lately(core, &checks->said_ms, &checks->said_epoch, REPEAT_MS,
-				     update))
-			return true;
-		check->untested &= ~bit;
-		check->tested_ms = core->now_ms;
-		test.name = fence->name;
-		test.node = target->node;
-		test.executor = tester_for(core, fence, check, target->node);
-		core_propose_body(core, &test.base, update);
+	if (check->is_compared)
+		return false;
+	if ((is_news || check->says_off) &&
+	    core_said_lately(core, &checks->said_ms, &checks->said_epoch, REPEAT_MS, update))
 		return true;
-	}
-	check->untested = 0;
+	check->is_compared = true;
+	found.device = fence->id;
+	found.silent = check->misses != 0;
+	if (is_news)
+		core_propose_body(core, &found.base, update);
+	if (check->says_off && core_in_ring(core, check->node))
+		propose_test(core, fence, check->node, update);
 	return false;
 }
 
@@ -224,18 +198,20 @@ static void check_device(struct core *core, const Wire__Fence *fence, uint64_t f
 	if (!check) {
 		check = mem_new(struct device_check);
 		check->due_ms = core->now_ms + first_ms;
+		check->is_compared = true;
 		idmap_put(&checks->devices, fence->id, check);
 	}
-	if (is_called(core->state, fence) || propose_test(core, fence, check, update) ||
-	    checks->ask)
+	if (is_called(core->state, fence) || report(core, fence, check, update) || checks->ask)
 		return;
-	due_ms = MAX(check->due_ms, checks->yield_until_ms);
+	due_ms = MAX(check->again_ms ?: check->due_ms, checks->yield_until_ms);
 	if (core->now_ms < due_ms) {
 		update_wake(update, due_ms);
 		return;
 	}
 	/* A call that comes late keeps its place in the period. */
-	check->due_ms += ((core->now_ms - check->due_ms) / every_ms + 1) * every_ms;
+	if (core->now_ms >= check->due_ms)
+		check->due_ms += ((core->now_ms - check->due_ms) / every_ms + 1) * every_ms;
+	check->again_ms = 0;
 	checks->asked_ms = core->now_ms;
 	checks->device = fence->id;
 	choose_outlet(core, fence, check);
@@ -243,6 +219,7 @@ static void check_device(struct core *core, const Wire__Fence *fence, uint64_t f
 		core_ask_fence(core, fence, check->node, WIRE__FENCE_CALL__ACTION__STATUS, update);
 }
 
+/* The call that decides gets the agent's full time, so a slow device is never called silent. */
 static void watch_call(struct core *core, struct update *update)
 {
 	struct device_checks *checks = &core->executor->device_checks;
@@ -253,10 +230,12 @@ static void watch_call(struct core *core, struct update *update)
 	if (is_called(core->state,
 		      state_get(core->state, WIRE__TABLE__TABLE_FENCE, checks->device))) {
 		cancel_call(checks, update);
-	} else if (!check->is_slow && core->now_ms >= checks->asked_ms + PATIENCE_MS) {
+	} else if (check->is_slow || check->misses + 1 >= MISSES_MAX) {
+		return;
+	} else if (core->now_ms >= checks->asked_ms + PATIENCE_MS) {
 		cancel_call(checks, update);
 		note_answer(core, WIRE__AGENT_REPLY__CODE__FAILED);
-	} else if (!check->is_slow) {
+	} else {
 		update_wake(update, checks->asked_ms + PATIENCE_MS);
 	}
 }
@@ -327,7 +306,7 @@ void exec_end_device_checks(struct core *core, struct update *update)
 	cancel_call(checks, update);
 	/* The answer may have been that of a node which has just lost its power. */
 	idmap_each (&checks->devices, i, check)
-		check->untested = check->tested_ms = 0;
+		check->is_compared = true;
 }
 
 void exec_device_checks_yield(struct core *core, struct update *update)

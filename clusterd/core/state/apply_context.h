@@ -46,7 +46,7 @@ apply_fn apply_backup_ask, apply_backup_step, apply_backup_encrypt, apply_backup
 apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step;
 apply_fn apply_key_set, apply_channel_set, apply_channel_report, apply_notice;
 apply_fn apply_rekey_begin, apply_rekey_report, apply_certificate_report;
-apply_fn apply_objections, apply_disk_failure;
+apply_fn apply_objections, apply_disk_failure, apply_device_check;
 apply_fn apply_maintain_ask, apply_maintain_step;
 apply_fn apply_snapshot_ask, apply_snapshot_step, apply_disk_move_ask, apply_disk_move_step;
 apply_fn apply_fence_add, apply_fence_remove, apply_fence_test, apply_fence_begin,

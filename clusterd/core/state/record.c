@@ -272,6 +272,17 @@ bool fence_is_tested(const Wire__Fence *fence, uint32_t node)
 	return false;
 }
 
+const Wire__Fence *node_answering_device(const struct state *state, uint32_t node)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
+		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
+
+		if (fence_is_tested(fence, node) && !fence->silent_to)
+			return fence;
+	}
+	return NULL;
+}
+
 const Wire__Fence *node_proving_device(const struct state *state, uint32_t node)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {

@@ -95,6 +95,8 @@ bool fence_is_tested(const Wire__Fence *fence, uint32_t node);
  * was not found to switch another machine. NULL: there is none.
  */
 const Wire__Fence *node_proving_device(const struct state *state, uint32_t node);
+/* The same for forecasts, which count no device that has stopped answering (Fence.silent_to). */
+const Wire__Fence *node_answering_device(const struct state *state, uint32_t node);
 
 /*
  * Nothing was heard of it since a new cluster was forced (clusterd/core/cluster/force.h): what it

@@ -63,7 +63,8 @@ const Wire__Fence *failure_device(const struct state *state, const struct failur
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
 
-		if (fence_is_tested(fence, node) && failure->kind != FAILURE_DOMAIN &&
+		if (fence_is_tested(fence, node) && !fence->silent_to &&
+		    failure->kind != FAILURE_DOMAIN &&
 		    !(failure->kind == FAILURE_POWER && is_built_in(fence)) &&
 		    !(failure->kind == FAILURE_FENCE && strcmp(fence->name, failure->name) == 0))
 			return fence;

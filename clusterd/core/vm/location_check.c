@@ -123,7 +123,7 @@ static bool may_be_proven_off(const struct state *state, const Wire__Node *node)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_FENCE); i++) {
 		const Wire__Fence *fence = state_at(state, WIRE__TABLE__TABLE_FENCE, i);
 
-		for (size_t t = 0; t < fence->n_targets; t++)
+		for (size_t t = 0; !fence->silent_to && t < fence->n_targets; t++)
 			if (fence->targets[t]->node == node->id && !fence->targets[t]->wrong_ms &&
 			    !fence->targets[t]->failed_ms && !fence->targets[t]->n_told)
 				return true;

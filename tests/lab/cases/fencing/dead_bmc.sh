@@ -14,9 +14,10 @@ until_true "the VM is protected" is_protected true
 lab bmc n3 cut
 until_true "the VM is not protected" is_protected false
 has "status" 'bmc-n3.*clusterctl fence test' "$(ctl status | tr -s ' \n' ' ' || true)"
+has "the list of devices" 'bmc-n3.*does not answer' "$(ctl fence list)"
 lab bmc n3 join
 until_true "the VM is protected again" is_protected true
-done_ ctl settings set fence.check_s 30
+done_ ctl settings set fence.check_s 20
 
 note "the BMC is dead when its node dies"
 first_event=$(last_event)

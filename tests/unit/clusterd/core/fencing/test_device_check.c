@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests that the cluster finds a failed fence device by itself, and trusts none without cause. */
+#include "clusterd/control/protection.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "messages/surroundings.h"
 #include "tests/trace/world_private.h"
 #include "tests/unit/unit.h"
 #include "tests/unit/volume_fixture.h"
@@ -50,6 +52,15 @@ static unsigned count_failed(struct world *world)
 
 	for (unsigned node = 1; node <= NODES; node++)
 		n += target_of(world, node)->failed_ms != 0;
+	return n;
+}
+
+static unsigned count_unprotected(struct world *world)
+{
+	unsigned n = 0;
+
+	for (unsigned node = 1; node <= NODES; node++)
+		n += !node_answering_device(state_of(world), node);
 	return n;
 }
 
@@ -107,19 +118,63 @@ static void test_death_and_repair(void)
 {
 	struct world *world = begin(FEATURE_HALF_DEAD);
 	size_t before = count_operations(world);
+	char why[JUDGE_WHY_SIZE];
+	uint64_t index;
 
+	pass(world, MINUTE_MS);
+	index = state_index(state_of(world));
 	pass(world, 5 * MINUTE_MS);
-	CU_ASSERT_EQUAL(count_operations(world), before);
+	CU_ASSERT_EQUAL(state_index(state_of(world)), index);
 	world_fence_fails(world, "no route to host");
 	pass(world, MINUTE_MS);
-	CU_ASSERT_EQUAL(count_failed(world), NODES);
+	CU_ASSERT_EQUAL(count_unprotected(world), NODES);
+	protect_node(state_of(world), 2, why, sizeof(why));
+	CU_ASSERT(message_is(why, MSG_PROTECT_SILENT));
 	pass(world, 5 * MINUTE_MS);
-	CU_ASSERT_EQUAL(count_operations(world), before + NODES);
+	index = state_index(state_of(world));
+	pass(world, 5 * MINUTE_MS);
+	CU_ASSERT_EQUAL(state_index(state_of(world)), index);
+	CU_ASSERT_EQUAL(count_failed(world), 0);
 	world_fence_fails(world, NULL);
 	pass(world, MINUTE_MS);
-	CU_ASSERT_EQUAL(count_failed(world), 0);
-	pass(world, 5 * MINUTE_MS);
-	CU_ASSERT_EQUAL(count_operations(world), before + NODES + NODES);
+	CU_ASSERT_EQUAL(count_unprotected(world), 0);
+	CU_ASSERT_EQUAL(count_operations(world), before);
+	world_free(world);
+}
+
+/* Each break is too short for a third call. */
+static void test_two_misses_are_forgiven(void)
+{
+	struct world *world = begin(FEATURE_HALF_DEAD);
+
+	for (unsigned i = 0; i < 60; i++) {
+		world_fence_fails(world, "timed out");
+		pass(world, 1000);
+		CU_ASSERT_EQUAL(count_unprotected(world), 0);
+		world_fence_fails(world, NULL);
+		pass(world, 6000);
+	}
+	world_free(world);
+}
+
+/* The second of two nodes votes only while it has a tested device. */
+static void test_silence_costs_no_vote(void)
+{
+	struct world *world = world_new(2);
+
+	world_raise_level(world, FEATURE_HALF_DEAD);
+	world_test_fences(world);
+	world_add_vm(world, "web", 512);
+	volume_fixture_put(world, "web", 2);
+	world_fence_fails(world, "no route to host");
+	pass(world, 30 * MINUTE_MS);
+	CU_ASSERT_PTR_NULL(node_answering_device(state_of(world), 2));
+	CU_ASSERT_PTR_NOT_NULL(node_proving_device(state_of(world), 2));
+	CU_ASSERT_EQUAL(state_cluster(state_of(world))->n_voters, 2);
+	world_fence_fails(world, NULL);
+	world_kill_node(world, 2);
+	pass(world, MINUTE_MS);
+	CU_ASSERT_EQUAL(world_runs(world, "web"), 1);
 	world_free(world);
 }
 
@@ -134,29 +189,7 @@ static void test_repair_outlasts_a_restart(void)
 	world_fence_fails(world, NULL);
 	world_start_daemon(world, 2);
 	pass(world, MINUTE_MS);
-	CU_ASSERT_EQUAL(count_failed(world), 0);
-	world_free(world);
-}
-
-/* The check of n2's device fails on n3, which must not be the one that confirms it. */
-static void test_another_node_confirms(void)
-{
-	struct world *world = begin(FEATURE_HALF_DEAD);
-
-	world_fence_fails(world, "no route to host");
-	pass(world, MINUTE_MS);
-	CU_ASSERT_EQUAL(last_tester(world, 2), 1);
-	world_free(world);
-}
-
-static void test_no_witness_confirms(void)
-{
-	struct world *world = begin(FEATURE_HALF_DEAD);
-
-	world_set_node(world, "n1", "witness", "yes");
-	world_fence_fails(world, "no route to host");
-	pass(world, MINUTE_MS);
-	CU_ASSERT_EQUAL(last_tester(world, 2), 3);
+	CU_ASSERT_EQUAL(count_unprotected(world), 0);
 	world_free(world);
 }
 
@@ -195,11 +228,11 @@ static void test_off(void)
 
 	world_fence_fails(world, "no route to host");
 	pass(world, 2 * MINUTE_MS);
-	CU_ASSERT_EQUAL(count_failed(world), 0);
+	CU_ASSERT_EQUAL(count_unprotected(world), 0);
 	world_raise_level(world, FEATURE_HALF_DEAD);
 	world_set_cluster(world, "fence.check_s", "0");
 	pass(world, 2 * MINUTE_MS);
-	CU_ASSERT_EQUAL(count_failed(world), 0);
+	CU_ASSERT_EQUAL(count_unprotected(world), 0);
 	world_free(world);
 }
 
@@ -276,8 +309,8 @@ static void test_node_dies_during_test(void)
 
 UNIT_MAIN("clusterd/core/fencing/device_check", { "death and repair", test_death_and_repair },
 	  { "a repair outlasts a restart", test_repair_outlasts_a_restart },
-	  { "another node confirms", test_another_node_confirms },
-	  { "no witness confirms", test_no_witness_confirms },
+	  { "two misses are forgiven", test_two_misses_are_forgiven },
+	  { "silence costs no vote", test_silence_costs_no_vote },
 	  { "it returns as a wrong machine", test_returns_as_wrong_machine },
 	  { "outlets take turns", test_outlets_take_turns },
 	  { "below level 4, or turned off", test_off }, { "a wrong machine", test_wrong_machine },
