@@ -45,6 +45,7 @@ int block_explain(int error, const char *doing, const char *disk, char *why)
 		 error == -EBADE        ? MSG_LUN_CUT_OFF
 		 : error == -EOPNOTSUPP ? MSG_LUN_NO_RESERVATIONS
 		 : error == -ENOBUFS    ? MSG_LUN_NO_REGISTRATIONS
+		 : error == -EINPROGRESS ? MSG_LUN_SLOW_ABORT
 					: strerror(-error));
 	return error;
 }

@@ -61,7 +61,8 @@ int block_is_left_over(const struct volume_spec *spec, const struct lun_device *
 /* ---- write rights ---- */
 
 struct registrations {
-	size_t mine;			/* one for each path */
+	size_t mine;			/* one for each path, or on some arrays for each adapter */
+	size_t former;			/* other keys of this node */
 	uint64_t foreign;		/* of another cluster; 0 = none */
 	size_t before;			/* of clusters that ours was forced from */
 	size_t earlier;			/* the same, on a LUN for a new volume */
@@ -110,6 +111,13 @@ int block_register_silent(const struct volume_spec *spec, const struct lun_devic
  */
 int block_register(const struct volume_spec *spec, const struct lun_device *device, struct lun *lun,
 		   struct registered *ret, char *why);
+
+/*
+ * Whether each path that is up has the key, of which the array lists so many. -EBADE: one has not.
+ * The test of an array asks this as a volume does.
+ */
+int block_check_paths(const struct lun_place *place, const struct lun_device *device, uint64_t key,
+		      size_t listed);
 
 /* Writes a heartbeat by each path that is up. -EBADE: one of them may not write. */
 int block_beat_all(const struct volume_spec *spec, const struct lun_device *device,

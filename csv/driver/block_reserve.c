@@ -147,8 +147,10 @@ int block_read_registrations(const struct volume_spec *spec, struct scsi *scsi,
 			found.before++;
 		else if (!reservation_key_is_ours(keys[i], spec->cluster))
 			found.foreign = keys[i];
+		else if (reservation_key_node(keys[i]) != spec->node)
+			found.others++;
 		else
-			found.others += reservation_key_node(keys[i]) != spec->node;
+			found.former += keys[i] != spec->key;
 	}
 	*ret = found;
 	return 0;
@@ -161,6 +163,23 @@ int block_refuse_foreign(const struct volume_spec *spec, uint64_t key, const cha
 	else
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_FOREIGN_KEY, wwid, key);
 	return -EEXIST;
+}
+
+int block_check_paths(const struct lun_place *place, const struct lun_device *device, uint64_t key,
+		      size_t listed)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && listed < device->paths_up && i < device->paths_n; i++) {
+		_cleanup_(lun_closep) struct lun *lun = NULL;
+
+		if (!device->paths[i].up)
+			continue;
+		r = lun_path_open(place, device, device->paths[i].name, false, &lun);
+		if (r == 0)
+			r = pr_has_key(lun_scsi(lun), key);
+	}
+	return r;
 }
 
 int block_beat_all(const struct volume_spec *spec, const struct lun_device *device,
@@ -314,9 +333,12 @@ int block_admit(const struct volume_spec *spec, block_is_whole is_whole, char *w
 	r = lun_cut_clusters(lun, spec->node, spec->key, spec->before, spec->before_n);
 	if (r == 0)
 		r = block_read_registrations(spec, lun_scsi(lun), &found);
-	if (r == 0 && found.mine < is.n)
+	if (r == 0 && !found.mine)
 		r = -EIO;
-	if (r == 0 && found.mine < device.paths_up) {
+	if (r < 0)
+		return block_explain(r, MSG_LUN_REGISTERING, device.wwid, why);
+	r = block_check_paths(block_place(spec), &device, spec->key, found.mine);
+	if (r == -EBADE) {
 		snprintf(why, VOLUME_WHY_SIZE, MSG_LUN_NEW_PATH, device.wwid);
 		return -EAGAIN;
 	}
@@ -367,6 +389,7 @@ int block_own(const struct volume_spec *spec, char *why)
 int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 {
 	struct lun_device device;
+	bool is_aborting = false;
 	int r = block_need_key(spec, why);
 
 	if (r == 0)
@@ -382,6 +405,9 @@ int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 		r = block_open_path(spec, &device, i, &lun);
 		if (r == 0)
 			r = lun_cut(lun, spec->node, spec->key, victim, NULL);
+		if (r == 0 && is_aborting)
+			r = scsi_reset(lun_scsi(lun));
+		is_aborting |= r == -EINPROGRESS;
 		/* Another path only helps if this one does not answer. */
 		if (r == 0 || r == -EBADE || r == -EINVAL)
 			break;

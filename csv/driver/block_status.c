@@ -32,8 +32,12 @@ static int look_rights(const struct volume_spec *spec, const struct lun_device *
 	if (!found.mine)
 		return 0;
 	r = block_beat_all(spec, device, &status->write_us);
+	/* The writes prove the key of each path, unless any path may write, or has another key. */
+	if (r == 0 &&
+	    (holder.type != PR_WRITE_EXCLUSIVE_REGISTRANTS || found.former || found.before))
+		r = block_check_paths(block_place(spec), device, spec->key, found.mine);
 	/* A path may lack a registration, as after a new login. The node must be admitted again. */
-	if (r == -EBADE || found.mine < device->paths_up)
+	if (r == -EBADE)
 		return 0;
 	if (r < 0 || (found.before && !status->mounted))
 		return r;

@@ -68,6 +68,7 @@ dist_udevrules_DATA = %D%/57-clusterd.rules
 EXTRA_DIST += %D%/README.md
 
 unit_tests += \
+	tests/unit/csv/driver/test_array_habits \
 	tests/unit/csv/driver/test_block \
 	tests/unit/csv/storage/test_lun_device \
 	tests/unit/csv/driver/test_dlm \

@@ -188,11 +188,8 @@ read_by(const struct lun_place *place, const struct lun_device *device, size_t p
 	_exit(write(OUT, &answer, 1) == 1 ? 0 : 1);
 }
 
-/*
- * Whether another controller of the array has the LUN. This one then refuses to read and write, and
- * reports that by ALUA. The words are those of scsi_dh_alua.c of Linux.
- */
-static bool is_in_reserve(const struct lun_place *place, const struct lun_device_path *path)
+/* The words are those of scsi_dh_alua.c of Linux. */
+bool lun_path_is_standby(const struct lun_place *place, const struct lun_device_path *path)
 {
 	char state[DEVICE_STATE_SIZE + 8];
 
@@ -264,7 +261,7 @@ void lun_path_ask(const struct lun_place *place, struct lun_device *device)
 		path->up = false;
 		path->is_silent = true;
 		path->is_busy = answers[i] == NO_ANSWER ? is_busy(place, path)
-							: is_in_reserve(place, path);
+							: lun_path_is_standby(place, path);
 		snprintf(path->state, sizeof(path->state), "silent");
 		device->paths_up--;
 		device->paths_busy += path->is_busy;

@@ -48,6 +48,12 @@ enum { PATH_LOCK_MS = 15000 };
 int lun_path_lock(const struct lun_place *place, const char *name);
 
 /*
+ * Whether another controller of the array has the LUN. This one then takes keys, but refuses to
+ * read and write, and reports that by ALUA.
+ */
+bool lun_path_is_standby(const struct lun_place *place, const struct lun_device_path *path);
+
+/*
  * Reads at once by each path that the kernel reports as up. A path that fails, or does not answer
  * within PATH_PATIENCE_MS, counts as down if another one answers: a link that swallows commands
  * looks healthy for minutes, and waiting for it would block the others.

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "csv/driver/block_private.h"
 #include "csv/driver/device_users.h"
 #include "csv/driver/lun_private.h"
 #include "csv/reservation_key.h"
@@ -20,7 +21,7 @@ struct test_context {
 	const struct reservation_test *test;
 	const struct lun_device *device;
 	uint64_t key;
-	struct lun *lun;		/* by the first path that is up */
+	struct lun *lun;		/* by the first path that can read */
 	const uint64_t *keys;		/* the registered keys */
 	size_t keys_n;
 	bool *no_abort;
@@ -34,6 +35,7 @@ static int explain_test(int error, const char *doing, const char *wwid, char *wh
 			 error == -EBADE       ? "the array refused the command"
 			 : error == -EEXIST    ? "something else has started using the LUN"
 			 : error == -ENOSPC    ? "the LUN is too small for a volume, or full"
+			 : error == -ENOBUFS   ? "the array has reached its limit of registrations"
 			 : error == -EREMOTEIO ? "the array reported success, but the command had "
 						 "no effect"
 					       : strerror(-error));
@@ -97,7 +99,9 @@ static int do_by_all(const struct test_context *context, by_path act, const char
 		_cleanup_(lun_closep) struct lun *lun = NULL;
 		int r;
 
-		if (!device->paths[i].up)
+		if (!device->paths[i].up ||
+		    (act == write_nothing &&
+		     lun_path_is_standby(context->test->place, &device->paths[i])))
 			continue;
 		r = lun_path_open(context->test->place, device, device->paths[i].name, false, &lun);
 		if (r == 0)
@@ -154,6 +158,21 @@ static int do_tidy(const struct test_context *context)
 			    context->device->wwid, context->why);
 }
 
+/* What block_admit() demands of a registration. */
+static int confirm_key(const struct test_context *context)
+{
+	const struct volume_spec spec = { .cluster = context->test->cluster, .key = context->key };
+	struct registrations found = { 0 };
+	int r = block_read_registrations(&spec, lun_scsi(context->lun), &found);
+
+	if (r == 0)
+		r = found.mine ? block_check_paths(context->test->place, context->device,
+						   context->key, found.mine)
+			       : -EBADE;
+	return explain_test(r == -EBADE ? -EREMOTEIO : r, "registering a key on",
+			    context->device->wwid, context->why);
+}
+
 /* If a volume was made of the LUN meanwhile, this node has another key there, which stays. */
 static int do_join(const struct test_context *context)
 {
@@ -161,6 +180,8 @@ static int do_join(const struct test_context *context)
 	_cleanup_(freep) uint64_t *keys = mem_new_array(uint64_t, PR_KEYS_MAX);
 	size_t n = 0;
 
+	if (r == 0)
+		return confirm_key(context);
 	if (r == -EBADE || r == -EREMOTEIO)
 		now = pr_read_keys(lun_scsi(context->lun), keys, PR_KEYS_MAX, &n, NULL);
 	if (now == 0)
@@ -228,7 +249,7 @@ static int find_lun(const struct reservation_test *test, struct lun_device *ret,
 	int r = lun_device_find(test->place->root, test->wwid, ret);
 
 	for (size_t i = 0; r == 0 && !*ret_path && i < ret->paths_n; i++)
-		if (ret->paths[i].up)
+		if (ret->paths[i].up && !lun_path_is_standby(test->place, &ret->paths[i]))
 			*ret_path = ret->paths[i].name;
 	if (r == 0 && *ret_path)
 		return 0;
@@ -300,6 +321,7 @@ const char *reservation_test_word(int error)
 	case -EINVAL:
 		return "unfit";
 	case -ENOTEMPTY:
+	case -ENOBUFS:
 	case -EOPNOTSUPP:
 	case -EREMOTEIO:
 		return "failed";

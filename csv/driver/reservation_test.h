@@ -33,7 +33,7 @@ struct reservation_test {
  *	"tidy"	removes all that tests have left
  *	"join"	registers this node, by each path that is up
  *	"hold"	makes the reservation
- *	"write"	writes by each path that is up
+ *	"write"	writes by each path that is up, and is not a standby path
  *	"cut"	cuts the other node off; ret_no_abort as of pr_cut()
  *	"leave"	removes this node's key
  *

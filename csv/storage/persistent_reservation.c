@@ -24,6 +24,8 @@ enum {
 	REGISTRANTS_ONLY = 5, /* the type; the scope, 0, is the unit */
 	HEAD_SIZE = 8,
 	ROUNDS_MAX = 3,
+	/* A unit may wait for the half-sent writes of a dead node before it answers. */
+	ABORT_MS = 15000,
 };
 
 static void put16(uint8_t *to, uint16_t value)
@@ -170,6 +172,7 @@ static int pr_out_sensed(struct scsi *scsi, uint8_t action, uint64_t key, uint64
 		.cdb_size = 10,
 		.out = list,
 		.out_size = sizeof(list),
+		.timeout_ms = action == OUT_PREEMPT_AND_ABORT ? ABORT_MS : 0,
 	};
 
 	put64(list, key);
@@ -228,9 +231,16 @@ int pr_join(struct scsi *scsi, uint64_t key)
 {
 	bool lasts;
 	/* The first command changes nothing, as above. */
-	int r = put_key(scsi, OUT_REGISTER, key, key, &lasts);
+	int r = pr_has_key(scsi, key);
 
 	return r == -EBADE ? put_key(scsi, OUT_REGISTER, 0, key, &lasts) : r;
+}
+
+int pr_has_key(struct scsi *scsi, uint64_t key)
+{
+	bool lasts;
+
+	return put_key(scsi, OUT_REGISTER, key, key, &lasts);
 }
 
 int pr_leave(struct scsi *scsi, uint64_t key)
@@ -289,6 +299,9 @@ static int pr_preempt_key(struct scsi *scsi, uint64_t key, uint64_t victim, bool
 {
 	int r = pr_out(scsi, OUT_PREEMPT_AND_ABORT, key, victim, false);
 
+	/* The key may be gone while its writes are not, and no later question would show them. */
+	if (r == -ETIMEDOUT)
+		return scsi_reset(scsi) < 0 ? -EINPROGRESS : 0;
 	if (r == -EOPNOTSUPP) {
 		*ret_no_abort = true;
 		r = pr_out(scsi, OUT_PREEMPT, key, victim, false);

@@ -25,6 +25,9 @@ int pr_register(struct scsi *scsi, uint64_t key);
  */
 int pr_register_to_last(struct scsi *scsi, uint64_t key, bool *ret_lasts);
 
+/* Whether this very path has the key, which the list of keys does not tell. -EBADE: it has not. */
+int pr_has_key(struct scsi *scsi, uint64_t key);
+
 /* Registers the key if this path has no other. -EBADE: the path keeps the one it has. */
 int pr_join(struct scsi *scsi, uint64_t key);
 
@@ -66,6 +69,7 @@ int pr_reserve(struct scsi *scsi, uint64_t key);
  * UNIT RESET. 0 only if the key is proven to be gone and the reservation exists; also if the key
  * was gone before. -EBADE: our own key is not registered, as another node was faster. -EINVAL: the
  * victim is our own key. -EREMOTEIO: the unit reports success, but the key is still there.
+ * -EINPROGRESS: the unit may still carry out writes of the victim; reset it by another path.
  * ret_no_abort: a reset was needed, which interrupts all nodes, so repeat the call only after a
  * failure; may be NULL.
  *

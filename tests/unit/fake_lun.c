@@ -89,6 +89,21 @@ static int refuse(struct scsi_sense *ret, uint8_t code)
 
 /* ---------------------------------------------------------------- reservations */
 
+/* The nexus that keeps the registration of this one. */
+static uint32_t registrant(const struct fake_lun *lun, uint32_t nexus)
+{
+	return nexus - nexus % (lun->habits.paths_of_key ?: 1);
+}
+
+static bool is_full(const struct fake_lun *lun)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < FAKE_NEXUSES; i++)
+		n += lun->nexus[i].key != 0;
+	return lun->habits.keys_max && n >= lun->habits.keys_max;
+}
+
 static void release(struct fake_lun *lun)
 {
 	lun->type = 0;
@@ -170,6 +185,8 @@ static int pr_out(struct fake_lun *lun, uint32_t nexus, const struct scsi_comman
 	if (action == 0 || action == 6) {
 		if (list[20] & 1 && lun->no_persist)
 			return refuse(ret, 0x26);
+		if (other && !own && is_full(lun))
+			return refuse(ret, 0x55);
 		lun->persists = list[20] & 1;
 		return register_key(lun, nexus, other);
 	}
@@ -177,6 +194,8 @@ static int pr_out(struct fake_lun *lun, uint32_t nexus, const struct scsi_comman
 		return refuse(ret, 0x24);
 	if (!own || own != key)
 		return CONFLICT;
+	if (action == 5 && lun->habits.abort_ms > command->timeout_ms)
+		return preempt(lun, nexus, other, type, false) == GOOD ? -ETIMEDOUT : CONFLICT;
 	switch (action) {
 	case 1:
 		return reserve(lun, nexus, type);
@@ -245,6 +264,11 @@ static int tell_commands(const struct fake_lun *lun, const struct scsi_command *
 
 /* ---------------------------------------------------------------- the medium */
 
+static uint32_t block_size(const struct fake_lun *lun)
+{
+	return lun->habits.block ?: FAKE_BLOCK;
+}
+
 static void carry_out(struct fake_lun *lun, const struct fake_write *write)
 {
 	memcpy(lun->data + write->offset, write->data, write->size);
@@ -285,14 +309,18 @@ static int write_blocks(struct fake_lun *lun, uint32_t nexus, const struct scsi_
 static int transfer(struct fake_lun *lun, uint32_t nexus, const struct scsi_command *command,
 		    struct scsi_sense *ret)
 {
-	uint64_t offset = get(command->cdb + 2, 8) * FAKE_BLOCK;
-	uint64_t size = get(command->cdb + 10, 4) * FAKE_BLOCK;
+	uint64_t offset = get(command->cdb + 2, 8) * block_size(lun);
+	uint64_t size = get(command->cdb + 10, 4) * block_size(lun);
 
 	assert(size == (command->out ? command->out_size : command->in_size));
 	if (offset + size > lun->size)
 		return refuse(ret, 0x21);
+	if (lun->nexus[nexus].standby) {
+		*ret = (struct scsi_sense){ 2, 0x04, 0x0B };
+		return CHECK;
+	}
 	if (command->out)
-		return write_blocks(lun, nexus, command, offset);
+		return write_blocks(lun, registrant(lun, nexus), command, offset);
 	memcpy(command->in, lun->data + offset, size);
 	return GOOD;
 }
@@ -301,8 +329,8 @@ static int read_capacity(struct fake_lun *lun, const struct scsi_command *comman
 {
 	uint8_t data[32] = { 0 };
 
-	put(data, 8, lun->size / FAKE_BLOCK - 1);
-	put(data + 8, 4, FAKE_BLOCK);
+	put(data, 8, lun->size / block_size(lun) - 1);
+	put(data + 8, 4, block_size(lun));
 	memcpy(command->in, data,
 	       sizeof(data) < command->in_size ? sizeof(data) : command->in_size);
 	return GOOD;
@@ -319,7 +347,7 @@ static int carry(struct fake_lun *lun, uint32_t nexus, const struct scsi_command
 	case 0x5E:
 		return pr_in(lun, command, ret);
 	case 0x5F:
-		return pr_out(lun, nexus, command, ret);
+		return pr_out(lun, registrant(lun, nexus), command, ret);
 	case 0x88:
 	case 0x8A:
 		return transfer(lun, nexus, command, ret);
@@ -370,7 +398,7 @@ static int reset(void *context)
 	struct way *way = context;
 	struct fake_lun *lun = way->lun;
 
-	if (lun->nexus[way->nexus].down)
+	if (lun->nexus[way->nexus].down || lun->nexus[way->nexus].no_reset)
 		return -EIO;
 	drop_held(lun, UINT64_MAX);
 	for (uint32_t i = 0; i < FAKE_NEXUSES; i++)

@@ -2,7 +2,7 @@
 /*
  * Fake_lun: a logical unit in memory, with persistent reservations as SPC-4 5.13 has them, and with
  * the faults that real ones have. Each nexus (an initiator's session) is a way to it of its own.
- * Blocks have 512 bytes.
+ * Blocks have 512 bytes, unless its habits say otherwise.
  */
 #ifndef TESTS_UNIT_FAKE_LUN_H
 #define TESTS_UNIT_FAKE_LUN_H
@@ -21,6 +21,8 @@ struct fake_nexus {
 	uint32_t lose;		/* so many are carried out, but not answered */
 	uint32_t skip;		/* but not the first of them */
 	bool hold;		/* writes are taken, and carried out by fake_lun_settle() */
+	bool standby;		/* its controller refuses to read and write, but takes keys */
+	bool no_reset;		/* a reset of the unit fails by this way */
 
 	uint64_t writes;	/* that reached the medium */
 	/* Its own. */
@@ -37,7 +39,16 @@ struct fake_write {
 	struct fake_write *next;
 };
 
+/* What real arrays do otherwise than the plain one; 0: as that. */
+struct fake_habits {
+	uint32_t paths_of_key;	/* so many neighbouring nexuses share one registration */
+	uint32_t block;		/* in bytes */
+	uint32_t abort_ms;	/* PREEMPT AND ABORT removes the key at once, and answers then */
+	uint32_t keys_max;	/* registrations */
+};
+
 struct fake_lun {
+	struct fake_habits habits;
 	bool no_abort;		/* it knows no PREEMPT AND ABORT */
 	bool no_list;		/* nor does it tell what it knows */
 	bool no_persist;	/* nor APTPL: it says so, and forgets when it restarts */
