@@ -99,6 +99,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/guest_waits.c \
 	%D%/vm/guest_waits.h \
 	%D%/vm/handover_watch.c \
+	%D%/vm/hardware/judge.c \
+	%D%/vm/hardware/judge.h \
 	%D%/vm/hardware/readings.c \
 	%D%/vm/hardware/readings.h \
 	%D%/vm/hardware/watch.c \

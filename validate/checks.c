@@ -63,6 +63,23 @@ const struct check checks[] = {
 		.judge = judge_tried, .finding = "reset", .level = CHECK_FAIL, .of_hosts = true,
 	},
 	{
+		.id = "system.hardware",
+		.title = "no watched part of the hardware is failing",
+		.why = "A server with a failing part may stop at any time, and its VMs with it.",
+		.remedy = "Drain the node, and repair it. To accept the fault, run clusterctl node "
+			  "set NODE ignore_hardware=PART.",
+		.judge = judge_trouble, .finding = "hardware", .level = CHECK_WARN,
+	},
+	{
+		.id = "system.hardware-watched",
+		.title = "the memory, disks, cooling and power of each node are watched",
+		.why = "A part that is not watched fails without a warning.",
+		.remedy = "Install smartmontools and ipmitool, and run modprobe ipmi_devintf. For "
+			  "a part that cannot be watched, run clusterctl node set NODE "
+			  "ignore_hardware=PART.",
+		.judge = judge_trouble, .finding = "hardware-watched", .level = CHECK_WARN,
+	},
+	{
 		.id = "system.swap",
 		.title = "no node is short of memory",
 		.why = "VMs whose memory is swapped out stall for seconds, and so do their "

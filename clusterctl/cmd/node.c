@@ -282,9 +282,18 @@ static void line_of_ring(struct table *table, const json_t *node)
 static void lines_of_hardware(struct table *table, const json_t *node)
 {
 	_cleanup_(freep) char *ignored = show_texts(json_object_get(node, "ignore_hardware"));
-	const json_t *fault;
+	const json_t *fault, *part;
 	size_t i;
 
+	json_array_foreach(json_object_get(node, "hardware"), i, part) {
+		_cleanup_(freep) char *text =
+			mem_printf(field_is(part, "state", "good") ? "%s is good, according to %s"
+								   : "%s is not watched: %s",
+				   field_text(part, "part"), field_text(part, "reason"));
+
+		if (!field_is(part, "state", "bad"))
+			show_line(table, "hardware", text);
+	}
 	json_array_foreach(json_object_get(json_object_get(node, "facts"), "hardware"), i, fault)
 		show_line(table, "hardware fault", field_text(fault, "text"));
 	show_line(table, "ignore_hardware", ignored);

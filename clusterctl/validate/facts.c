@@ -195,6 +195,24 @@ static void add_facts(const json_t *facts, struct findings *findings)
 	add_set(findings, "networks", json_object_get(facts, "networks"));
 }
 
+static void add_hardware(const json_t *node, struct findings *findings)
+{
+	const json_t *part;
+	size_t i;
+
+	json_array_foreach(json_object_get(node, "hardware"), i, part) {
+		const char *name = field_text(part, "part"), *reason = field_text(part, "reason");
+		bool is_watched = !field_is(part, "state", "not-watched");
+
+		if (field_lists(json_object_get(node, "ignore_hardware"), name))
+			continue;
+		findings_add(findings, "hardware-watched", name, "%s", is_watched ? "yes" : reason);
+		if (is_watched)
+			findings_add(findings, "hardware", name, "%s",
+				     field_is(part, "state", "good") ? "yes" : reason);
+	}
+}
+
 /* When the last test succeeded or failed; nothing if there was no test. */
 static void add_tried(struct findings *findings, const char *name, const char *of,
 		      json_int_t good_ms, json_int_t failed_ms)
@@ -364,6 +382,7 @@ static void add_node_facts(const struct facts_sources *sources, const json_t *no
 	add_bridges(sources, name, &ret->findings);
 	add_facts(json_object_get(node, "facts"), &ret->findings);
 	add_watchdog(node, sources->settings, &ret->findings);
+	add_hardware(node, &ret->findings);
 	add_tried(&ret->findings, "reset", "", field_number(node, "reset_ms"),
 		  field_number(node, "unreset_ms"));
 	add_cpu(record_of(sources->cpu, "name", name), &ret->findings);

@@ -1,43 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/hardware/readings.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
+#include "agents/vm/hardware/judge.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "file/file.h"
 #include "process/run.h"
 
-enum { TOOL_MS = 60000, OUTPUT_MAX = 4 << 20, STACK_DEPTH_MAX = 16 };
+enum { TOOL_MS = 60000, OUTPUT_MAX = 4 << 20, STACK_DEPTH_MAX = 16, NO_PROGRAM = -2 };
 
-/* The program's output, for the caller to free; NULL: it is missing, or has hung. */
+/* The program's output, for the caller to free; NULL: it has hung, or the status is NO_PROGRAM. */
 static char *run_tool(const char *root, const char *const *words, int *ret_status)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	const struct run run = { .argv = &argv, .output_max = OUTPUT_MAX };
+	int r;
 
 	argv_addf(&argv, "%s%s%s", root, *root ? "/bin/" : "", words[0]);
 	for (words++; *words; words++)
 		argv_add(&argv, *words);
-	if (run_program(&run, NULL, 0, TOOL_MS, &result) < 0 || !result.exited)
+	r = run_program(&run, NULL, 0, TOOL_MS, &result);
+	if (r == -ENOENT)
+		*ret_status = NO_PROGRAM;
+	if (r < 0 || !result.exited)
 		return NULL;
 	*ret_status = result.status;
 	return buf_steal_str(&result.output);
 }
 
 /* smartctl reports its findings in the exit status, too, so only the output counts. */
-static json_t *run_json_tool(const char *root, const char *const *words)
+static json_t *run_json_tool(const char *root, const char *const *words, int *ret_status)
 {
-	int status;
-	_cleanup_(freep) char *output = run_tool(root, words, &status);
+	_cleanup_(freep) char *output = run_tool(root, words, ret_status);
 
 	return output ? json_loads(output, 0, NULL) : NULL;
+}
+
+static bool read_text(const char *path, size_t max, struct buf *text)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool is_read = fd >= 0 && file_read(fd, max, text) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return is_read;
 }
 
 /* Adds up the numbers in the files that match. False: there is none, or one is unreadable. */
@@ -49,26 +65,79 @@ static bool sum_counters(const char *root, const char *pattern, uint64_t *sum)
 
 	for (size_t i = 0; is_read && i < found.gl_pathc; i++) {
 		_cleanup_(buf_free) struct buf text = { 0 };
-		int fd = open(found.gl_pathv[i], O_RDONLY | O_CLOEXEC);
 
-		is_read = fd >= 0 && file_read(fd, 4096, &text) == 0;
+		is_read = read_text(found.gl_pathv[i], 4096, &text);
 		*sum += strtoull(buf_str(&text), NULL, 10);
-		if (fd >= 0)
-			close(fd);
 	}
 	return is_read;
 }
 
+void hardware_findings_free(struct hardware_findings *findings)
+{
+	buf_free(&findings->faults);
+	buf_free(&findings->sources);
+	buf_free(&findings->gaps);
+}
+
+/* ---------------------------------------------------------------- the BMC */
+
+enum sensors { SENSORS_READ, SENSORS_NONE, SENSORS_SILENT, SENSORS_NO_TOOL, SENSORS_NO_BMC };
+
+static enum sensors read_sensors(const char *root, enum sensor_type type,
+				 Wire__HardwareNotes *notes, struct buf *faults)
+{
+	_cleanup_(freep) char *device = mem_printf("%s/dev/ipmi0", root), *output = NULL;
+	_cleanup_(freep) char *number = mem_printf("0x%02x", type);
+	int status = -1;
+
+	if (access(device, F_OK) != 0)
+		return SENSORS_NO_BMC;
+	output = run_tool(root, (const char *const[]){ "ipmitool", "sdr", "type", number, NULL },
+			  &status);
+	if (!output)
+		return status == NO_PROGRAM ? SENSORS_NO_TOOL : SENSORS_SILENT;
+	if (hardware_judge_sensors(type, output, notes, faults) && status == 0)
+		return SENSORS_READ;
+	return status == 0 ? SENSORS_NONE : SENSORS_SILENT;
+}
+
+/* is_needed: nothing else watches what these sensors would. */
+static void note_sensors(enum sensors sensors, const char *kind, bool is_needed,
+			 struct hardware_findings *findings)
+{
+	static const char *const gaps[] = {
+		[SENSORS_SILENT] = "the BMC does not answer ipmitool",
+		[SENSORS_NO_TOOL] = "ipmitool is not installed",
+		[SENSORS_NO_BMC] = "no BMC is found at /dev/ipmi0",
+	};
+
+	if (sensors == SENSORS_READ)
+		hardware_list_add(&findings->sources, "the BMC's %s sensors", kind);
+	else if (is_needed && sensors == SENSORS_NONE)
+		hardware_list_add(&findings->gaps, "the BMC has no %s sensors", kind);
+	else if (is_needed)
+		hardware_list_add(&findings->gaps, "%s", gaps[sensors]);
+}
+
+/* A fault that the BMC has reported does not end while it is silent. */
+static enum reading conclude(const struct hardware_findings *findings, enum sensors sensors)
+{
+	if (findings->faults.len)
+		return READING_BAD;
+	return findings->sources.len && sensors != SENSORS_SILENT ? READING_GOOD : READING_UNKNOWN;
+}
+
 /* ---------------------------------------------------------------- memory */
 
-enum reading reading_of_memory(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
-			       struct buf *fault)
+/* False: the kernel has no EDAC driver for this memory. */
+static bool count_errors(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
+			 struct buf *fault)
 {
 	uint64_t corrected = 0, uncorrected = 0, recent = 0;
 
 	if (!sum_counters(root, "/sys/devices/system/edac/mc/mc*/ce_count", &corrected) ||
 	    !sum_counters(root, "/sys/devices/system/edac/mc/mc*/ue_count", &uncorrected))
-		return READING_UNKNOWN;
+		return false;
 	/* The errors before the first reading may be years old. */
 	if (notes->n_corrected_by_hour != MEMORY_HOURS) {
 		free(notes->corrected_by_hour);
@@ -93,7 +162,42 @@ enum reading reading_of_memory(const char *root, uint64_t hour, Wire__HardwareNo
 	else if (recent >= MEMORY_CORRECTED_MAX)
 		buf_printf(fault, "its memory had %d or more corrected errors within a day",
 			   MEMORY_CORRECTED_MAX);
-	return fault->len ? READING_BAD : READING_GOOD;
+	return true;
+}
+
+/* That collector of Linux takes most corrected errors before EDAC can count them. */
+static bool has_collector(const char *root)
+{
+	_cleanup_(freep) char *config = NULL, *options = mem_printf("%s/proc/cmdline", root);
+	_cleanup_(buf_free) struct buf text = { 0 };
+	struct utsname system;
+
+	if (uname(&system) < 0)
+		return false;
+	config = mem_printf("%s/boot/config-%s", root, system.release);
+	read_text(config, OUTPUT_MAX, &text);
+	if (!strstr(buf_str(&text), "CONFIG_RAS_CEC=y"))
+		return false;
+	buf_free(&text);
+	read_text(options, OUTPUT_MAX, &text);
+	return !strstr(buf_str(&text), "ras=cec_disable");
+}
+
+enum reading reading_of_memory(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
+			       struct hardware_findings *findings)
+{
+	bool has_edac = count_errors(root, hour, notes, &findings->faults);
+	enum sensors sensors = read_sensors(root, SENSOR_MEMORY, notes, &findings->faults);
+
+	if (has_edac)
+		hardware_list_add(&findings->sources, "the kernel's error counters");
+	if (sensors != SENSORS_READ && !has_edac)
+		hardware_list_add(&findings->gaps, "the kernel has no EDAC driver for the memory");
+	else if (sensors != SENSORS_READ && has_collector(root))
+		hardware_list_add(&findings->gaps, "the kernel counts few corrected errors unless "
+						   "it is booted with ras=cec_disable");
+	note_sensors(sensors, "memory", !has_edac, findings);
+	return conclude(findings, sensors);
 }
 
 /* ---------------------------------------------------------------- disks */
@@ -132,128 +236,98 @@ static bool find_system_devices(const json_t *devices, int depth, json_t *found)
 	return any;
 }
 
-/* Returns whether the disk has told its health. */
-static bool check_smart(const char *root, const char *name, struct buf *fault)
+/* unread: gets the reason if the disk has not told its health. */
+static void check_smart(const char *root, const char *name, struct hardware_findings *findings,
+			struct buf *unread)
 {
 	_cleanup_(freep) char *path = mem_printf("/dev/%s", name);
-	json_t *json = run_json_tool(
-		root, (const char *const[]){ "smartctl", "--json", "--health", path, NULL });
-	const json_t *passed = json_object_get(json_object_get(json, "smart_status"), "passed");
-	bool is_told = json_is_boolean(passed);
+	int status = 0;
+	json_auto_t *report = run_json_tool(root,
+					    (const char *const[]){ "smartctl", "--json", "--health",
+								   "--attributes", "--log=error",
+								   path, NULL },
+					    &status);
 
-	if (json_is_false(passed))
-		buf_printf(fault, "%ssystem disk %s fails its SMART health check",
-			   fault->len ? ", " : "", name);
-	json_decref(json);
-	return is_told;
+	if (hardware_judge_disk(name, report, &findings->faults))
+		hardware_list_add(&findings->sources, "SMART of %s", name);
+	else if (status != NO_PROGRAM)
+		hardware_list_add(unread, "smartctl gets no verdict on %s", name);
+	else if (!unread->len)
+		hardware_list_add(unread, "smartmontools is not installed");
 }
 
-static bool check_raid(const char *root, const char *name, struct buf *fault)
+static void check_raid(const char *root, const char *name, struct hardware_findings *findings)
 {
 	_cleanup_(freep) char *path = mem_printf("/sys/block/%s/md/degraded", name);
 	uint64_t missing = 0;
-	bool is_told = sum_counters(root, path, &missing);
 
+	if (sum_counters(root, path, &missing))
+		hardware_list_add(&findings->sources, "the state of %s", name);
 	if (missing)
-		buf_printf(fault, "%ssystem RAID %s lacks a disk", fault->len ? ", " : "", name);
-	return is_told;
+		hardware_list_add(&findings->faults, "system RAID %s lacks a disk", name);
 }
 
-enum reading reading_of_disks(const char *root, struct buf *fault)
+/* Behind a RAID controller only the BMC sees the drives. */
+enum reading reading_of_disks(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
+			      struct hardware_findings *findings)
 {
-	json_t *tree = run_json_tool(root, (const char *const[]){ "lsblk", "--json", "--output",
-								  "NAME,KNAME,TYPE,MOUNTPOINTS",
-								  NULL });
-	json_t *found = json_object(), *type;
-	bool is_told = false;
+	int status;
+	json_auto_t *tree = run_json_tool(root,
+					  (const char *const[]){ "lsblk", "--json", "--output",
+								 "NAME,KNAME,TYPE,MOUNTPOINTS",
+								 NULL },
+					  &status);
+	json_auto_t *found = json_object();
+	_cleanup_(buf_free) struct buf unread = { 0 };
+	enum sensors sensors;
 	const char *name;
+	json_t *type;
 
-	find_system_devices(json_object_get(tree, "blockdevices"), 0, found);
+	(void)hour;
+	if (!find_system_devices(json_object_get(tree, "blockdevices"), 0, found))
+		hardware_list_add(&unread, "lsblk shows no disk below the system");
 	json_object_foreach(found, name, type) {
 		if (strcmp(json_string_value(type), "disk") == 0)
-			is_told |= check_smart(root, name, fault);
+			check_smart(root, name, findings, &unread);
 		else if (strncmp(json_string_value(type), "raid", strlen("raid")) == 0)
-			is_told |= check_raid(root, name, fault);
+			check_raid(root, name, findings);
 	}
-	json_decref(found);
-	json_decref(tree);
-	return fault->len ? READING_BAD : is_told ? READING_GOOD : READING_UNKNOWN;
+	sensors = read_sensors(root, SENSOR_DRIVE, notes, &findings->faults);
+	if (unread.len && sensors != SENSORS_READ)
+		hardware_list_add(&findings->gaps, "%s", buf_str(&unread));
+	note_sensors(sensors, "drive", unread.len != 0, findings);
+	return conclude(findings, sensors);
 }
 
-/* ---------------------------------------------------------------- IPMI sensors */
+/* ---------------------------------------------------------------- cooling and power */
 
-/* The columns of ipmitool sdr type: "PS2 Status | C9h | ok | 10.2 | Presence detected". */
-enum { SENSOR_NAME, SENSOR_STATUS = 2, SENSOR_STATES = 4, SENSOR_COLUMNS };
-
-/* Returns the fault that a sensor shows, or NULL. */
-typedef const char *sensor_judge_fn(char *const columns[SENSOR_COLUMNS]);
-
-static bool split_sensor(char *line, char *columns[SENSOR_COLUMNS])
+enum reading reading_of_temperature(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
+				    struct hardware_findings *findings)
 {
-	for (size_t i = 0; i < SENSOR_COLUMNS; i++) {
-		char *column = strsep(&line, "|");
+	enum sensors sensors = read_sensors(root, SENSOR_TEMPERATURE, notes, &findings->faults);
 
-		if (!column)
-			return false;
-		column += strspn(column, " ");
-		for (size_t n = strlen(column); n && column[n - 1] == ' '; n--)
-			column[n - 1] = '\0';
-		columns[i] = column;
+	(void)hour;
+	note_sensors(sensors, "temperature", true, findings);
+	if (sensors > SENSORS_NONE)
+		return conclude(findings, sensors);
+	/* The fans of a blade are those of its enclosure. */
+	sensors = read_sensors(root, SENSOR_FAN, notes, &findings->faults);
+	note_sensors(sensors, "fan", false, findings);
+	return conclude(findings, sensors);
+}
+
+enum reading reading_of_power(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
+			      struct hardware_findings *findings)
+{
+	enum sensors sensors = read_sensors(root, SENSOR_POWER_SUPPLY, notes, &findings->faults);
+
+	(void)hour;
+	if (sensors <= SENSORS_NONE) {
+		enum sensors units =
+			read_sensors(root, SENSOR_POWER_UNIT, notes, &findings->faults);
+
+		sensors = units == SENSORS_NONE ? sensors : units;
 	}
-	return true;
-}
-
-static enum reading read_sensors(const char *root, const char *type, sensor_judge_fn *judge,
-				 struct buf *fault)
-{
-	_cleanup_(freep) char *device = mem_printf("%s/dev/ipmi0", root), *output = NULL;
-	char *rest, *line, *columns[SENSOR_COLUMNS];
-	int status = -1;
-
-	if (access(device, F_OK) == 0)
-		output = run_tool(root,
-				  (const char *const[]){ "ipmitool", "sdr", "type", type, NULL },
-				  &status);
-	for (rest = output; (line = strsep(&rest, "\n"));)
-		if (split_sensor(line, columns) && judge(columns))
-			buf_printf(fault, "%ssensor %s reports %s", fault->len ? ", " : "",
-				   columns[SENSOR_NAME], judge(columns));
-	return fault->len ? READING_BAD : status == 0 ? READING_GOOD : READING_UNKNOWN;
-}
-
-/* Only the upper critical and non-recoverable thresholds count: a warm day passes the first one. */
-static const char *judge_temperature(char *const columns[SENSOR_COLUMNS])
-{
-	const char *status = columns[SENSOR_STATUS];
-
-	return strcmp(status, "ucr") == 0 || strcmp(status, "unr") == 0 ? "overheating" : NULL;
-}
-
-/* ipmitool gives every discrete sensor the status "ok", so its states must be read. */
-static const char *judge_power(char *const columns[SENSOR_COLUMNS])
-{
-	static const char *const states[][2] = {
-		{ "Failure detected", "a failed power supply" },
-		{ "Predictive failure", "a power supply that is about to fail" },
-		{ "AC lost", "a power supply without input" },
-		{ "Redundancy Lost", "lost power redundancy" },
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(states); i++)
-		if (strstr(columns[SENSOR_STATES], states[i][0]))
-			return states[i][1];
-	return NULL;
-}
-
-enum reading reading_of_temperature(const char *root, struct buf *fault)
-{
-	return read_sensors(root, "0x01", judge_temperature, fault);
-}
-
-/* IPMI 2.0, table 42-3: 08h is a power supply, and 09h a power unit. */
-enum reading reading_of_power(const char *root, struct buf *fault)
-{
-	enum reading supplies = read_sensors(root, "0x08", judge_power, fault);
-
-	return supplies == READING_GOOD ? read_sensors(root, "0x09", judge_power, fault) : supplies;
+	note_sensors(sensors, "power", true, findings);
+	return conclude(findings, sensors);
 }

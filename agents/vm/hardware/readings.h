@@ -6,8 +6,7 @@
  * Present readings of a server's hardware. They run programs, and may take a minute. Logs such as
  * the SEL are not read, because their old entries would raise false alarms.
  *
- * A reader appends its findings to fault, without figures that change, since each new text is an
- * entry of the cluster's log. root is put before the paths of /sys, /dev and the programs.
+ * root is put before the paths of /sys, /dev, /boot and the programs.
  */
 
 #include "base/buf.h"
@@ -17,12 +16,24 @@ enum reading { READING_UNKNOWN, READING_GOOD, READING_BAD };
 
 enum { MEMORY_HOURS = 24, MEMORY_CORRECTED_MAX = 24 };
 
-/* Counts the errors that EDAC has added since the reading that notes remembers. */
-enum reading reading_of_memory(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
-			       struct buf *fault);
-/* Checks the disks and software RAIDs below the system's own file systems. */
-enum reading reading_of_disks(const char *root, struct buf *fault);
-enum reading reading_of_temperature(const char *root, struct buf *fault);
-enum reading reading_of_power(const char *root, struct buf *fault);
+/* Lists with commas, without figures that change (judge.h). */
+struct hardware_findings {
+	struct buf faults;
+	struct buf sources;	/* what has been read */
+	struct buf gaps;	/* why the part, or some of it, is not watched */
+};
+void hardware_findings_free(struct hardware_findings *findings);
+
+/* hour: counted from the boot. notes has what earlier readings have left. */
+typedef enum reading reading_fn(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
+				struct hardware_findings *findings);
+
+/* The errors that EDAC has added since the last reading, and the BMC's memory sensors. */
+reading_fn reading_of_memory;
+/* The disks and software RAIDs below the system's own file systems, and the BMC's drive bays. */
+reading_fn reading_of_disks;
+/* Thermometers and fans. */
+reading_fn reading_of_temperature;
+reading_fn reading_of_power;
 
 #endif

@@ -16,15 +16,19 @@
 
 #define NOTES_FILE "hardware.state"
 
-enum { BAD_READINGS = 2, GOOD_READINGS = 3, UNKNOWN_READINGS = 30, HOUR_MS = 3600000 };
+enum { BAD_READINGS = 2, GOOD_READINGS = 3, GAP_READINGS = 3, UNKNOWN_READINGS = 30 };
+enum { HOUR_MS = 3600000 };
 
 static struct hardware_part {
 	const char *name;
-	enum reading (*read)(const char *root, struct buf *fault);	/* NULL: the memory */
+	reading_fn *read;
 	unsigned bad, good, unknown;		/* readings in a row */
 	char fault[WIRE_STRING_MAX + 1];	/* under the lock; "" = none */
+	unsigned gaps;				/* readings in a row that had one */
+	bool is_watched;			/* under the lock, as is the reason */
+	char reason[WIRE_STRING_MAX + 1];	/* its sources, or its gaps; "" = not read yet */
 } parts[] = {
-	{ "memory", NULL },
+	{ "memory", reading_of_memory },
 	{ "disk", reading_of_disks },
 	{ "temperature", reading_of_temperature },
 	{ "power", reading_of_power },
@@ -58,13 +62,45 @@ static void list_faults(Wire__HardwareFault ***list, size_t *n)
 	pthread_mutex_unlock(&lock);
 }
 
+static void set_reason(struct hardware_part *part, bool is_watched, const char *text)
+{
+	pthread_mutex_lock(&lock);
+	part->is_watched = is_watched;
+	snprintf(part->reason, sizeof(part->reason), "%s", text);
+	wire_text_line(part->reason);
+	pthread_mutex_unlock(&lock);
+}
+
+static void list_parts(Wire__HardwarePart ***list, size_t *n)
+{
+	while (*n)
+		wire_free((*list)[--*n]);
+	*list = mem_resize(*list, ARRAY_SIZE(parts), sizeof(Wire__HardwarePart *));
+	pthread_mutex_lock(&lock);
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+		Wire__HardwarePart *part;
+
+		if (!parts[i].reason[0])
+			continue;
+		part = (*list)[(*n)++] = wire_new(&wire__hardware_part__descriptor);
+		wire_set(&part->part, parts[i].name);
+		wire_set(&part->reason, parts[i].reason);
+		part->watched = parts[i].is_watched;
+	}
+	pthread_mutex_unlock(&lock);
+}
+
 static void read_part(struct hardware_part *part, Wire__HardwareNotes *notes)
 {
-	_cleanup_(buf_free) struct buf fault = { 0 };
-	enum reading reading =
-		part->read ? part->read(watched.root, &fault)
-			   : reading_of_memory(watched.root, clock_ms() / HOUR_MS, notes, &fault);
+	_cleanup_(hardware_findings_free) struct hardware_findings found = { 0 };
+	enum reading reading = part->read(watched.root, clock_ms() / HOUR_MS, notes, &found);
 
+	/* A BMC that is busy for a moment is no news. */
+	part->gaps = found.gaps.len ? part->gaps + 1 : 0;
+	if (!part->gaps && (reading != READING_UNKNOWN || !part->is_watched))
+		set_reason(part, true, buf_str(&found.sources));
+	else if (part->gaps >= GAP_READINGS || (part->gaps && !part->is_watched))
+		set_reason(part, false, buf_str(&found.gaps));
 	part->unknown = reading == READING_UNKNOWN ? part->unknown + 1 : 0;
 	if (part->unknown >= UNKNOWN_READINGS)
 		set_fault(part, "");
@@ -73,7 +109,7 @@ static void read_part(struct hardware_part *part, Wire__HardwareNotes *notes)
 	part->bad = reading == READING_BAD ? part->bad + 1 : 0;
 	part->good = reading == READING_GOOD ? part->good + 1 : 0;
 	if (part->bad >= BAD_READINGS || part->good >= GOOD_READINGS)
-		set_fault(part, buf_str(&fault));
+		set_fault(part, buf_str(&found.faults));
 }
 
 static void *watch_hardware(void *context)
@@ -84,6 +120,7 @@ static void *watch_hardware(void *context)
 		for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 			read_part(&parts[i], notes);
 		list_faults(&notes->faults, &notes->n_faults);
+		list_parts(&notes->parts, &notes->n_parts);
 		state_file_write(watched.run_dir, NOTES_FILE, &notes->base);
 		clock_sleep(watched.period_ms);
 	}
@@ -104,6 +141,11 @@ void hardware_watch_start(const struct hardware_source *source)
 		for (size_t k = 0; k < ARRAY_SIZE(parts); k++)
 			if (strcmp(notes->faults[i]->part, parts[k].name) == 0)
 				set_fault(&parts[k], notes->faults[i]->text);
+	for (size_t i = 0; i < notes->n_parts; i++)
+		for (size_t k = 0; k < ARRAY_SIZE(parts); k++)
+			if (strcmp(notes->parts[i]->part, parts[k].name) == 0)
+				set_reason(&parts[k], notes->parts[i]->watched,
+					   notes->parts[i]->reason);
 	error = pthread_create(&thread, NULL, watch_hardware, notes);
 	if (!error) {
 		pthread_detach(thread);
@@ -116,4 +158,5 @@ void hardware_watch_start(const struct hardware_source *source)
 void hardware_watch_gather(Wire__NodeFacts *facts)
 {
 	list_faults(&facts->hardware, &facts->n_hardware);
+	list_parts(&facts->hardware_parts, &facts->n_hardware_parts);
 }

@@ -5,7 +5,8 @@
 /*
  * The hardware watch reads the server's health (readings.h) in a thread of its own, and keeps the
  * faults for NodeFacts.hardware. A part fails after two bad readings in a row, and recovers after
- * three good ones. A part that cannot be read keeps its state.
+ * three good ones. A part that cannot be read keeps its fault for an hour, and
+ * NodeFacts.hardware_parts says why it is not watched.
  */
 
 #include "wire/schema.pb-c.h"

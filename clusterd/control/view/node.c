@@ -244,6 +244,43 @@ static const struct view_table hardware_table = { "Hardware fault",
 						  &wire__hardware_fault__descriptor,
 						  hardware_fields };
 
+static const struct view_field watch_fields[] = {
+	{ "part", TEXT, "`memory`, `disk`, `temperature` or `power`" },
+	{ "watched", BOOLEAN, "a fault of it would be noticed" },
+	{ "reason", TEXT, "what is read, or else why not all of it is" },
+	{ 0 },
+};
+static const struct view_table watch_table = { "Hardware watch", &wire__hardware_part__descriptor,
+					       watch_fields };
+
+static const struct view_field part_fields[] = {
+	{ "part", TEXT, "`memory`, `disk`, `temperature` or `power`" },
+	{ "state", TEXT, "`good`, `bad` or `not-watched`" },
+	{ "reason", TEXT, "what was read, what is wrong, or why the part is not watched" },
+	{ 0 },
+};
+static const struct view_table part_table = { "Hardware part", NULL, part_fields };
+
+static json_t *view_node_hardware(const struct view *view)
+{
+	json_t *parts = json_array();
+
+	for (size_t i = 0; i < HARDWARE_PARTS; i++) {
+		const char *reason;
+		const char *state = hardware_state(view->record, hardware_parts[i], &reason);
+		json_t *part;
+
+		if (!state)
+			continue;
+		part = json_object();
+		view_set_text(part, "part", hardware_parts[i]);
+		view_set_text(part, "state", state);
+		view_set_text(part, "reason", reason);
+		json_array_append_new(parts, part);
+	}
+	return parts;
+}
+
 static json_t *view_node_degraded(const struct view *view)
 {
 	return json_boolean(node_is_degraded(view->record, NULL));
@@ -274,6 +311,7 @@ static const struct view_field facts_fields[] = {
 	{ "lost_volumes", TEXTS, "the `dir` volumes that are missing or hang there" },
 	{ "written_volumes", TEXTS, "the volumes with `on_loss=fence` to which it has written" },
 	{ "hardware", OBJECTS, "its failing parts, also ignored ones", .of = &hardware_table },
+	{ "hardware_parts", OBJECTS, "which of its parts it watches", .of = &watch_table },
 	{ "bridges", TEXTS, "its bridges" },
 	{ "bridge_mtus", NUMBERS, "the MTU that each of `bridges` supports; 0: unknown" },
 	{ "vlan_bridges", TEXTS, "the bridges that filter VLANs" },
@@ -492,6 +530,8 @@ static const struct view_field node_fields[] = {
 	{ "replaced", BOOLEAN, "another machine has replaced it" },
 	{ "degraded", BOOLEAN, "its hardware is failing, so it takes VMs last",
 	  view_node_degraded },
+	{ "hardware", OBJECTS, "the state of each part, as far as the node has reported it",
+	  view_node_hardware, &part_table },
 	{ "ignore_hardware", TEXTS, "the parts whose faults do not degrade it" },
 	{ "certificates", OBJECTS, "when its certificates expire", .of = &view_expiry },
 	{ "stranded", OBJECT, "its power-off for a lost volume (`on_loss=fence`); `null`: none",

@@ -13,4 +13,10 @@
 /* Whether the node is degraded. Appends the faults to text, unless that is NULL. */
 bool node_is_degraded(const Wire__Node *node, struct buf *text);
 
+enum { HARDWARE_PARTS = 4 };
+extern const char *const hardware_parts[HARDWARE_PARTS];
+
+/* "good", "bad" or "not-watched"; NULL: the node has not said, as below feature level 4. */
+const char *hardware_state(const Wire__Node *node, const char *part, const char **ret_reason);
+
 #endif

@@ -122,6 +122,7 @@ enum feature {
 	FEATURE_PARTNER_RETRIES = 4,	/* a given-up VM is tried on the next node of its group */
 	FEATURE_CPU_REMEMBERED = 4,	/* a guest still needs CPU features that its node lost */
 	FEATURE_INCIDENT_PROOF = 4,	/* an incident names a proof that is no power-off */
+	FEATURE_HARDWARE_PARTS = 4,	/* nodes say which parts of their hardware they watch */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

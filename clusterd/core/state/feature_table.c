@@ -198,6 +198,7 @@ static const struct feature_field fields[] = {
 	{ &wire__volume__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 601, FEATURE_VOLUME_MARKS },
+	{ &wire__node_facts__descriptor, 660, FEATURE_HARDWARE_PARTS },
 	{ &wire__node__descriptor, 602, FEATURE_TRIALS },
 	{ &wire__vm__descriptor, 602, FEATURE_TRIALS },
 	{ &wire__command__descriptor, 602, FEATURE_TRIALS },

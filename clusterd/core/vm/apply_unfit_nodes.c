@@ -59,6 +59,8 @@ static Wire__NodeFacts *copy_hardware_facts(const Wire__NodeFacts *facts)
 	copy->n_guest_faults = 0;
 	while (copy->n_hardware)
 		wire_free(copy->hardware[--copy->n_hardware]);
+	while (copy->n_hardware_parts)
+		wire_free(copy->hardware_parts[--copy->n_hardware_parts]);
 	while (copy->n_written_volumes)
 		free(copy->written_volumes[--copy->n_written_volumes]);
 	return copy;

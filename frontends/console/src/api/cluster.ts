@@ -112,6 +112,7 @@ export interface WholeNode extends Omit<BriefNode, "memory_mib" | "cpus" | "fenc
   gone: boolean;
   failure_domain: string;
   ignore_hardware: string[];
+  hardware?: { part: string; state: "good" | "bad" | "not-watched"; reason: string }[];
   ring_links: string[];
   proofs: { name: string }[];
   links: { node: number; bytes_s: number }[];

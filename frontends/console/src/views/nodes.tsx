@@ -147,6 +147,19 @@ export const NodesView = () => (
   </>
 );
 
+const PART_NAMES: Record<string, string> = {
+  memory: "Memory health",
+  disk: "Disk health",
+  temperature: "Cooling",
+  power: "Power supplies",
+};
+const PART_STATES = { good: "Good, according to", bad: "Bad:", "not-watched": "Not watched:" };
+
+const hardwareOf = ({ hardware = [] }: WholeNode) =>
+  Object.fromEntries(
+    hardware.map(({ part, state, reason }) => [PART_NAMES[part] ?? part, `${PART_STATES[state]} ${reason}`]),
+  );
+
 const NodeFacts = ({ node, node: { facts } }: { node: WholeNode }) => (
   <Facts
     of={{
@@ -159,6 +172,7 @@ const NodeFacts = ({ node, node: { facts } }: { node: WholeNode }) => (
       Validated: when(node.validated_ms),
       CPUs: facts && `${facts.cpus} × ${facts.cpu_vendor} ${facts.cpu_model}`,
       Bridges: facts?.bridges.join(", "),
+      ...hardwareOf(node),
       "Web console": node.web,
       "Migration speed": speedsOf(node),
       Versions:

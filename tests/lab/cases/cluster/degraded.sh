@@ -68,3 +68,11 @@ refused 1 'ignore_hardware' ctl node set n3 ignore_hardware=fan
 done_ ctl node set n3 ignore_hardware=memory,power
 is_well || fail "ignored parts degrade n3"
 has "the node" 'hardware fault .*sensor PS2' "$(ctl node show n3)"
+
+note "each part is good, bad or not watched"
+has "the node" "hardware +temperature is good, according to the BMC's temperature sensors" "$(ctl node show n3)"
+has "the node" 'hardware +disk is not watched: .*the BMC has no drive sensors' "$(ctl node show n3)"
+done_ ctl node set n3 ignore_hardware=memory
+said=$(ctl validate system 2>&1 | tr -s ' \n' ' ' || true)
+has "the validation" 'system.hardware .*sensor PS2 reports' "$said"
+has "the validation" 'system.hardware-watched .*the BMC has no drive sensors' "$said"
