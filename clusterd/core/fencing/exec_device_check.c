@@ -9,7 +9,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/mem.h"
 #include "clusterd/core/fencing/proof.h"
@@ -203,7 +202,9 @@ static void check_device(struct core *core, const Wire__Fence *fence, uint64_t f
 	}
 	if (is_called(core->state, fence) || report(core, fence, check, update) || checks->ask)
 		return;
-	due_ms = MAX(check->again_ms ?: check->due_ms, checks->yield_until_ms);
+	due_ms = check->again_ms ?: check->due_ms;
+	if (due_ms < checks->yield_until_ms)
+		due_ms = checks->yield_until_ms;
 	if (core->now_ms < due_ms) {
 		update_wake(update, due_ms);
 		return;
