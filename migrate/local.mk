@@ -9,6 +9,9 @@ noinst_LIBRARIES += %D%/libmigrate.a
 %C%_libmigrate_a_SOURCES = \
 	%D%/copy_method.c \
 	%D%/copy_method.h \
+	%D%/slowdown.c \
+	%D%/slowdown.h \
+	%D%/slowdown_stall.h \
 	%D%/cpu_features.c \
 	%D%/cpu_features.h \
 	%D%/machine_type.c \
@@ -21,6 +24,7 @@ noinst_LIBRARIES += %D%/libmigrate.a
 	%D%/tls_policy.h
 unit_tests += tests/unit/migrate/test_cpu_features tests/unit/migrate/test_migration_forecast \
 	      tests/unit/migrate/test_machine_type tests/unit/migrate/test_phase \
+	      tests/unit/migrate/test_slowdown \
 	      tests/unit/migrate/test_copy_method tests/unit/migrate/test_tls_policy
 
 EXTRA_DIST += %D%/README.md

@@ -211,6 +211,8 @@ static void send_progress(struct request *request, const struct vm_move *move, u
 		progress.foreseen_pause_ms = forecast_standstill_ms(&move->ahead);
 	progress.method = (char *)copy_method_name(method, move->method);
 	progress.held_ms = move->last.held_ms;
+	progress.slowed_percent = move->last.slowed_percent;
+	progress.slowed_ms = move->last.slowed_ms;
 	progress.of_disks = move->last.of_disks && !paused_ms;
 	news.body_case = WIRE__AGENT_NEWS__BODY_PROGRESS;
 	news.progress = &progress;
@@ -356,22 +358,28 @@ bool vm_may_leave(struct request *request, virConnectPtr conn,
 	return false;
 }
 
-/* After a try in vain: XBZRLE where whole pages were too many, one channel where several broke. */
-static bool take_next_method(struct request *request, struct migration *move,
-			     const struct outcome *outcome)
+/*
+ * After a try in vain: one channel where several broke; XBZRLE where whole pages were too many, and
+ * after that a slowdown. speed: as the first try has measured it.
+ */
+static bool take_next_method(struct request *request, virConnectPtr conn, uint64_t speed,
+			     struct migration *move, const struct outcome *outcome)
 {
-	struct copy_means means;
+	struct copy_means means = vm_copy_means(request->body->migrate, request->guest->uuid);
+	uint64_t cache = move->method.cache ? 0 : copy_method_cache(&means, move->stuck_at);
 
 	if ((outcome->code == OUTCOME_FAILED || outcome->code == OUTCOME_UNREACHED) &&
 	    move->method.channels && !move->was_aborted) {
 		move->method.channels = 0;
 		return true;
 	}
-	if (outcome->code != OUTCOME_HOPELESS || move->method.cache)
+	if (outcome->code != OUTCOME_HOPELESS || !move->stuck_at || move->slow_from)
 		return false;
-	means = vm_copy_means(request->body->migrate, request->guest->uuid);
-	move->method = (struct copy_method){ .cache = copy_method_cache(&means, move->stuck_at) };
-	return move->method.cache != 0;
+	if (cache)
+		move->method = (struct copy_method){ .cache = cache };
+	else if (move->slow_limit.percent)
+		vm_choose_slowdown(request, conn, speed, move);
+	return cache || move->slow_from;
 }
 
 /* Once the guest has stood still, a copy may be complete: that is for the hand-over to settle. */
@@ -392,6 +400,7 @@ static void try_methods(struct request *request, virConnectPtr conn, struct migr
 			struct forecast ahead, struct outcome *ret)
 {
 	int counter = vcpu_time_prepare();
+	uint64_t speed = 0;
 
 	do {
 		pthread_mutex_lock(&request->agent->lock);
@@ -400,7 +409,11 @@ static void try_methods(struct request *request, virConnectPtr conn, struct migr
 		pthread_mutex_unlock(&request->agent->lock);
 		migrate_run(conn, move, ret);
 		ahead = (struct forecast){ 0 };
-	} while (take_next_method(request, move, ret) && may_try_again(request, conn));
+		pthread_mutex_lock(&request->agent->lock);
+		speed = speed ?: request->guest->move.last.link_rate;
+		pthread_mutex_unlock(&request->agent->lock);
+	} while (may_try_again(request, conn) &&
+		 take_next_method(request, conn, speed, move, ret) && may_try_again(request, conn));
 	closep(&counter);
 }
 
@@ -422,6 +435,7 @@ static struct migration migration_of(struct request *request)
 		.speed = ask->speed,
 		.max_blackout_ms = ask->max_blackout_ms,
 		.max_total_ms = ask->max_total_ms,
+		.slow_limit = { ask->max_slowdown, ask->max_slowdown_ms },
 		.stall_ms = ask->stall_ms,
 		.due_ms = request->job.due_ms,
 		.shared_paths = (const char *const *)ask->shared_paths,
@@ -460,7 +474,7 @@ static bool run_move(struct request *request, virConnectPtr conn, struct outcome
 
 	if (!leaves_by(ask, ret) || !vm_may_leave(request, conn, &method, ret) ||
 	    !other_backup_spares(conn, move.uuid, ask->ends_backup, ret) ||
-	    !vm_look_ahead(request, conn, &ahead, &move.method, ret) ||
+	    !vm_look_ahead(request, conn, &ahead, &move, ret) ||
 	    !drives_eject_gone(conn, request->body, ret) ||
 	    (ask->carry && !vm_carry_begin(request, conn, ret)))
 		return false;

@@ -137,6 +137,20 @@ static void say_postcopy(const struct forecast_input *input, struct buf *text)
 			   "restarts. Without post-copy, ", text_format_ms(copy, copy_ms));
 }
 
+static void say_slowdown(const struct slowdown_forecast *slowed, struct buf *text)
+{
+	char copy[TEXT_QUANTITY_SIZE], time[TEXT_QUANTITY_SIZE], stall[TEXT_QUANTITY_SIZE];
+	char pause[TEXT_QUANTITY_SIZE];
+
+	buf_printf(text,
+		   "about %s, with the guest slowed down by %u %% or more for about %s, in stalls "
+		   "of %s, and a pause of %s at the end. Without the slowdown, ",
+		   text_format_ms(copy, slowed->course.copy_ms), slowed->percent,
+		   text_format_ms(time, slowed->ms),
+		   text_format_ms(stall, slowdown_stall_ms(slowed->percent)),
+		   text_format_ms(pause, forecast_standstill_ms(&slowed->course)));
+}
+
 /* ---------------------------------------------------------------- the outlook */
 
 /* A guest may have been started before its node's QEMU was upgraded. */
@@ -207,12 +221,13 @@ static void estimate_measure(virDomainPtr domain, bool closely, const atomic_boo
 }
 
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
-		   struct copy_method *ret_method, struct outcome *ret)
+		   struct migration *move, struct outcome *ret)
 {
 	const Wire__DomMigrate *ask = request->body->migrate;
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	struct forecast_input input;
 	struct copy_means means = vm_copy_means(ask, request->guest->uuid);
+	struct slowdown_forecast slowed;
 	struct forecast ahead = { 0 };
 	uint64_t copy_ms;
 	bool sure;
@@ -222,7 +237,7 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	input = input_of(ask, domain);
 	if (!fits_tls_limit(ask, input.memory, ret))
 		return false;
-	*ret_method = copy_method_choose(&means, input.memory, &ahead);
+	move->method = copy_method_choose(&means, input.memory, &ahead);
 	if (!input.bandwidth)
 		return true;
 	/* The link's present speed is certain only if it is limited. */
@@ -234,17 +249,41 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	else
 		estimate_measure(domain, sure || copy_ms >= VERY_LONG_MS, &request->guest->cancel,
 				 &input, &ahead);
-	*ret_method = copy_method_choose(&means, input.memory, &ahead);
+	move->method = copy_method_choose(&means, input.memory, &ahead);
 	/* The forecast is one of whole pages. */
-	if (ret_method->cache)
+	if (move->method.cache)
 		return true;
+	/* One sample overrates a guest that keeps changing the same few pages. */
+	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG && input.dirtied_n > 1 &&
+	    !copy_method_cache(&means, ahead.working_set) &&
+	    slowdown_foresee(&input, &ahead, move->slow_limit, &slowed)) {
+		move->slow_from = slowed.percent;
+		ahead = slowed.course;
+	}
 	*ret_ahead = ahead;
 	if (ahead.verdict == FORECAST_GOOD || ahead.verdict == FORECAST_LONGER_PAUSE || !sure)
 		return true;
 	ret->code = OUTCOME_HOPELESS;
-	estimate_describe(request->body->domain->name, &input, &ahead, *ret_method, ret->text,
+	estimate_describe(request->body->domain->name, &input, &ahead, move->method, ret->text,
 			  sizeof(ret->text));
 	return false;
+}
+
+void vm_choose_slowdown(struct request *request, virConnectPtr conn, uint64_t speed,
+			struct migration *move)
+{
+	const Wire__DomMigrate *ask = request->body->migrate;
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	struct copy_means means = vm_copy_means(ask, request->guest->uuid);
+	struct forecast_input input = { 0 };
+
+	if (connection_domain(conn, request->guest->uuid, &domain) == 0) {
+		input = input_of(ask, domain);
+		input.bandwidth = speed ?: input.bandwidth;
+		dirty_rate_sample(domain, 1, &request->guest->cancel, &input);
+	}
+	move->method = copy_method_choose(&means, input.memory, &(struct forecast){ 0 });
+	move->slow_from = slowdown_needed(&input, move->slow_limit);
 }
 
 static void say_plan(struct request *request, virDomainPtr domain, struct buf *text)
@@ -255,6 +294,8 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 	bool guessed = !input.bandwidth, is_hopeless, is_limited = ask->tls && ask->to_older;
 	bool may_postcopy = ask->may_postcopy && !is_limited;
 	char course[WIRE_TEXT_MAX + 1];
+	struct slowdown_limit limit = { ask->max_slowdown, ask->max_slowdown_ms };
+	struct slowdown_forecast slowed;
 	struct forecast ahead;
 
 	if (guessed)
@@ -265,6 +306,9 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 		say_disks(ask, input.bandwidth, text);
 	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG)
 		say_ways_out(&means, &ahead, text);
+	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG &&
+	    slowdown_foresee(&input, &ahead, limit, &slowed))
+		say_slowdown(&slowed, text);
 	if (may_postcopy && is_hopeless)
 		say_postcopy(&input, text);
 	estimate_describe(request->body->domain->name, &input, &ahead,

@@ -377,11 +377,14 @@ bool guest_read_last_word(struct agent *agent, struct guest *guest);
 /* ---- migrate_estimate.c */
 
 /*
- * Before a live move; what cannot be foreseen stays 0. False if it cannot end as it is allowed to,
- * for certain, with the reason in ret.
+ * Chooses the method and the slowdown of the first try; what cannot be foreseen stays 0. False if
+ * the move cannot end as it is allowed to, for certain, with the reason in ret.
  */
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
-		   struct copy_method *ret_method, struct outcome *ret);
+		   struct migration *move, struct outcome *ret);
+/* After tries in vain: the last one slows the guest down. speed: as the first one has measured. */
+void vm_choose_slowdown(struct request *request, virConnectPtr conn, uint64_t speed,
+			struct migration *move);
 /* What the request, the guest's QEMU and this node's free memory allow. */
 struct copy_means vm_copy_means(const Wire__DomMigrate *ask, const char *uuid);
 /* The action PLAN: how a live move would go. */

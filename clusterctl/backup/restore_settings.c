@@ -86,6 +86,8 @@ static const struct setting_default {
 	{ "stop_timeout", "0s", "stop_timeout_s" },
 	{ "max_blackout", "0s", "max_blackout_ms" },
 	{ "max_move", "0s", "max_move_s" },
+	{ "max_slowdown", "default", "max_slowdown" },
+	{ "max_slowdown_time", "0s", "max_slowdown_s" },
 	{ "back", "none", "back_s" },
 	{ "max_cpu_wait", "default", "max_cpu_wait" },
 	{ "max_memory_wait", "default", "max_memory_wait" },

@@ -84,6 +84,12 @@ static void append_progress(struct buf *line, const json_t *operation, const jso
 		buf_printf(line, " pass %" JSON_INTEGER_FORMAT, field_number(progress, "pass"));
 	if (eta_ms > 0)
 		buf_printf(line, ", %s left", text_format_ms(text, (uint64_t)eta_ms));
+	if (field_number(progress, "slowed_percent") <= 0)
+		return;
+	buf_printf(line, ", slowed by %d %% for %s", (int)field_number(progress, "slowed_percent"),
+		   text_format_ms(text, (uint64_t)field_number(progress, "slowed_ms")));
+	buf_printf(line, " in stalls of %s",
+		   text_format_ms(text, (uint64_t)field_number(progress, "stall_ms")));
 }
 
 /* A VM agent that waits for its libvirt has no deadline, and nothing else would show the wait. */

@@ -283,6 +283,8 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 		     "the cluster's migration.max_blackout_ms");
 	line_of_time(table, "migration_timeout", field_number(vm, "max_move_s") * 1000,
 		     "the cluster's migration.max_total_s");
+	show_line(table, "max_slowdown", field_text(vm, "max_slowdown"));
+	line_of_time(table, "max_slowdown_time", field_number(vm, "max_slowdown_s") * 1000, "");
 	show_line(table, "postcopy_if_needed", field_true(vm, "postcopy_if_needed") ? "yes" : "");
 	show_line(table, "quick_if_needed", field_true(vm, "quick_if_needed") ? "yes" : "no");
 }

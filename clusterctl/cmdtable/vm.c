@@ -71,6 +71,10 @@ static const struct cli_key set_keys[] = {
 	  .old = "max_blackout" },
 	{ "migration_timeout", "TIME", "longest duration of a live migration, like 30m", CLI_TIME,
 	  .old = "max_move" },
+	{ "max_slowdown", "PERCENT|default",
+	  "most by which a busy guest is slowed down so that it can migrate; 0% forbids that" },
+	{ "max_slowdown_time", "TIME", "longest time for which it is slowed down, like 10m",
+	  CLI_TIME },
 	{ "quick_if_needed", "yes|no",
 	  "whether to move the VM by saving and restoring it if a live migration cannot meet the "
 	  "limits downtime= and migration_timeout=" },

@@ -123,6 +123,8 @@ struct local_vm {
 	uint64_t alone_generation, alone_ms;	/* it comes in and its source is gone: since when */
 	unsigned alone_looks;			/* since then, at a copy that was not complete */
 	uint64_t fails_generation, fails_ms;	/* when its move fails without a result */
+	uint64_t watched_generation, watched_ms; /* it comes in: the last look at its source */
+	unsigned unwatched_looks;		/* in a row, at which that had no daemon */
 	uint64_t spared_generation;		/* its copy was found complete despite Vm.drop */
 	uint64_t kept_generation;		/* its source has refused the hand-over */
 	uint64_t unread_generation, unread_ms;	/* when its image first could not be read */

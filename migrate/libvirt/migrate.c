@@ -23,6 +23,7 @@
 #include "migrate/libvirt/copy_sockets.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/local_disk.h"
+#include "migrate/libvirt/monitor.h"
 #include "migrate/libvirt/mount_list.h"
 #include "migrate/libvirt/other_backup.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -55,7 +56,7 @@ static const unsigned long any_mib_s = INT64_MAX >> 20;
 /* Why the watcher aborted the job; libvirt does not tell. */
 enum abort_reason {
 	ABORT_NONE, ABORT_CANCEL, ABORT_STALL, ABORT_LATE, ABORT_HOPELESS, ABORT_TOO_LONG,
-	ABORT_TLS_LIMIT,
+	ABORT_TLS_LIMIT, ABORT_SLOW_TOO_LONG,
 };
 
 struct watcher {
@@ -92,6 +93,7 @@ struct watcher {
 	uint64_t pause_ms; /* that it needs to end */
 	uint64_t left;     /* at the beginning of the last pass */
 	struct progress_pause pause; /* that QEMU may make */
+	struct slowdown slowdown;
 };
 
 /* The file systems that libvirt itself takes for shared between hosts. */
@@ -337,6 +339,10 @@ static void judge_progress(struct watcher *w, virDomainPtr domain, uint64_t rema
 	uint32_t due_ms = move->method.cache ? move->max_blackout_ms : move->max_downtime_ms;
 
 	w->left = left;
+	/* The guest will be slower yet, which spares it a longer pause. */
+	if (move->slow_from && !slowdown_is_exhausted(&w->slowdown, move->slow_limit) &&
+	    verdict == PROGRESS_HOPELESS)
+		return;
 	/* Before anything else it has to have had the pause that is due to it. */
 	if (verdict != PROGRESS_GOES_ON && w->pause.ms < due_ms) {
 		set_pause(w, domain, due_ms);
@@ -375,6 +381,9 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 	w->remaining = remaining;
 	if (p.rate)
 		p.rate = migration_progress_speed(&w->speed, now_ms, p.rate);
+	slowdown_note(&w->slowdown, now_ms,
+		      (uint32_t)param_u64(params, n, VIR_DOMAIN_JOB_AUTO_CONVERGE_THROTTLE),
+		      p.total && p.pass != w->pass);
 	/* Numbers are not begun anew for the next migration of a guest. */
 	if (p.total && p.pass != w->pass) {
 		w->pass = p.pass;
@@ -390,6 +399,8 @@ static void note_progress(struct watcher *w, virDomainPtr domain, virTypedParame
 	/* Writes to the disks take a part of the link, so such a move does not measure it. */
 	p.link_rate = w->move->carry ? 0 : w->speed.link;
 	p.held_ms = w->held_ms;
+	p.slowed_percent = w->slowdown.percent;
+	p.slowed_ms = slowdown_lasted_ms(&w->slowdown, now_ms);
 	if (now_ms < w->told_ms + TELL_MS)
 		return;
 	w->told_ms = now_ms;
@@ -515,6 +526,8 @@ static enum abort_reason must_abort(const struct watcher *w, uint64_t now_ms)
 		return ABORT_LATE;
 	if (move->max_total_ms && now_ms > w->begun_ms + move->max_total_ms)
 		return ABORT_TOO_LONG;
+	if (move->slow_from && slowdown_lasted_ms(&w->slowdown, now_ms) > move->slow_limit.ms)
+		return ABORT_SLOW_TOO_LONG;
 	if (move->stall_ms && now_ms > w->moved_ms + stall_limit_ms(w))
 		return ABORT_STALL;
 	return ABORT_NONE;
@@ -683,7 +696,8 @@ static unsigned move_flags(const struct migration *move, bool unsafe)
 	       VIR_MIGRATE_ABORT_ON_ERROR | (move->tls ? VIR_MIGRATE_TLS : 0) |
 	       (unsafe ? VIR_MIGRATE_UNSAFE : 0) | (move->carry ? VIR_MIGRATE_NON_SHARED_DISK : 0) |
 	       (move->method.channels ? VIR_MIGRATE_PARALLEL : 0) |
-	       (move->method.cache ? VIR_MIGRATE_COMPRESSED : 0);
+	       (move->method.cache ? VIR_MIGRATE_COMPRESSED : 0) |
+	       (move->slow_from ? VIR_MIGRATE_AUTO_CONVERGE : 0);
 }
 
 static int add_method(struct copy_method method, virTypedParameterPtr *params, int *n, int *max)
@@ -697,6 +711,15 @@ static int add_method(struct copy_method method, virTypedParameterPtr *params, i
 		return -1;
 	return virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE,
 				       method.cache);
+}
+
+static int add_slowdown(uint32_t percent, virTypedParameterPtr *params, int *n, int *max)
+{
+	if (virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INITIAL,
+				 (int)percent) < 0)
+		return -1;
+	return virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INCREMENT,
+				    SLOWDOWN_STEP_PERCENT);
 }
 
 /* Without a name libvirt would copy all disks, and the shared ones onto themselves. */
@@ -751,6 +774,8 @@ static int migration_call(virDomainPtr domain, const struct migration *move, boo
 					    held ? HELD_MIB_S : full_speed(move));
 	if (r == 0)
 		r = add_method(move->method, &params, &n, &max);
+	if (r == 0 && move->slow_from)
+		r = add_slowdown(move->slow_from, &params, &n, &max);
 	if (r == 0 && move->carry)
 		r = add_disks(move->carry, &params, &n, &max);
 	if (r == 0)
@@ -866,6 +891,26 @@ static void say_endless(virDomainPtr domain, const struct watcher *w, struct out
 			    w->move->max_total_ms / 30000 + 1);
 }
 
+static void say_slowed_in_vain(virDomainPtr domain, const struct watcher *w, struct outcome *ret)
+{
+	char lasted[TEXT_QUANTITY_SIZE], why[sizeof(ret->text)];
+
+	if (w->aborted == ABORT_SLOW_TOO_LONG) {
+		snprintf(why, sizeof(why),
+			 "the migration did not finish within max_slowdown_time; raise the limit "
+			 "(clusterctl vm set %s max_slowdown_time=%um), or save and restore the VM "
+			 "(vm migrate --quick)",
+			 virDomainGetName(domain), w->move->slow_limit.ms / 30000 + 1);
+	} else {
+		say_endless(domain, w, ret);
+		memcpy(why, ret->text, sizeof(why));
+	}
+	outcome_set(ret, OUTCOME_HOPELESS,
+		    "although the guest was slowed down by up to %u %% for %s, %s",
+		    w->slowdown.percent,
+		    text_format_ms(lasted, slowdown_lasted_ms(&w->slowdown, w->aborted_ms)), why);
+}
+
 /* The API has returned; what is true? */
 static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const char *error,
 		      struct outcome *ret)
@@ -891,6 +936,9 @@ static void judge_end(virDomainPtr domain, const struct watcher *w, int r, const
 		outcome_set(ret, OUTCOME_FAILED,
 			    "nothing was transferred for %u ms (%.300s)",
 			    stall_limit_ms(w), error);
+	else if (w->aborted == ABORT_SLOW_TOO_LONG ||
+		 (w->aborted == ABORT_HOPELESS && w->slowdown.percent))
+		say_slowed_in_vain(domain, w, ret);
 	else if (w->aborted == ABORT_HOPELESS || w->aborted == ABORT_TOO_LONG)
 		say_endless(domain, w, ret);
 	else if (w->aborted == ABORT_TLS_LIMIT)
@@ -918,6 +966,12 @@ void migrate_run(virConnectPtr conn, struct migration *move, struct outcome *ret
 	if (r < 0) {
 		outcome_set(ret, r == -ENOENT ? OUTCOME_ABSENT : OUTCOME_FAILED, "%s",
 			    connection_error());
+		return;
+	}
+	if (move->slow_from && !qemu_limit_slowdown(domain, move->slow_limit.percent)) {
+		outcome_set(ret, OUTCOME_FAILED,
+			    "the guest would have to be slowed down, and its QEMU did not accept "
+			    "the limit for that (max_slowdown)");
 		return;
 	}
 	r = watcher_start(&watcher, move, held, domain);

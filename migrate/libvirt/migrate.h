@@ -22,6 +22,7 @@
 
 #include "migrate/copy_method.h"
 #include "migrate/libvirt/result.h"
+#include "migrate/slowdown.h"
 #include "wire/schema.pb-c.h"
 
 struct migrate_progress {
@@ -30,6 +31,8 @@ struct migrate_progress {
 	uint32_t pass;
 	uint64_t eta_ms;
 	uint64_t held_ms; /* until is_held said no */
+	uint32_t slowed_percent;
+	uint64_t slowed_ms;
 	bool of_disks;    /* the figures are those of the disks; the memory follows */
 };
 
@@ -57,6 +60,8 @@ struct migration {
 	/* Disks to copy into files that the destination has; NULL: none. */
 	const Wire__Carry *carry;
 	struct copy_method method;
+	uint32_t slow_from; /* the slowdown with which QEMU begins; 0: none in this try */
+	struct slowdown_limit slow_limit;
 	struct postcopy_stream *stream; /* NULL: it is no post-copy */
 	uint64_t stuck_at; /* result: the bytes that no allowed pause would carry; 0: not so */
 	bool was_aborted;  /* result: by us, for whatever reason */

@@ -9,11 +9,28 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 
-bool qemu_answers_with(virDomainPtr domain, const char *command, const char *text)
+static bool answer_has(virDomainPtr domain, const char *order, const char *text)
 {
-	_cleanup_(freep) char *order = mem_printf("{\"execute\":\"%s\"}", command), *reply = NULL;
+	_cleanup_(freep) char *reply = NULL;
 
 	return virDomainQemuMonitorCommand(domain, order, &reply, 0) == 0 && strstr(reply, text);
+}
+
+bool qemu_answers_with(virDomainPtr domain, const char *command, const char *text)
+{
+	_cleanup_(freep) char *order = mem_printf("{\"execute\":\"%s\"}", command);
+
+	return answer_has(domain, order, text);
+}
+
+bool qemu_limit_slowdown(virDomainPtr domain, uint32_t percent)
+{
+	/* QEMU refuses a limit below the first step, which libvirt sets only later. */
+	_cleanup_(freep) char *order =
+		mem_printf("{\"execute\":\"migrate-set-parameters\",\"arguments\":"
+			   "{\"cpu-throttle-initial\":1,\"max-cpu-throttle\":%u}}", percent);
+
+	return answer_has(domain, order, "\"return\"");
 }
 
 bool qemu_status_is(virDomainPtr domain, const char *status)

@@ -51,6 +51,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 		return command_need_feature(builder, FEATURE_STORE_2);
 	if (strcmp(key, "postcopy_if_needed") == 0)
 		return command_need_feature(builder, FEATURE_COPY_METHODS);
+	if (strcmp(key, "max_slowdown") == 0 || strcmp(key, "max_slowdown_time") == 0)
+		return command_need_feature(builder, FEATURE_SLOWDOWN);
 	if (strcmp(key, "protect_network") == 0)
 		return command_need_feature(builder, FEATURE_UPLINKS);
 	if (strcmp(key, "back") == 0)

@@ -13,6 +13,7 @@
 #include "messages/message.h"
 #include "messages/surroundings.h"
 #include "messages/vm.h"
+#include "migrate/slowdown_stall.h"
 
 static bool view_operation_fences(const Wire__Operation *operation)
 {
@@ -126,6 +127,13 @@ static const struct view_field mark_fields[] = {
 };
 static const struct view_table mark_table = { "Step", &wire__mark__descriptor, mark_fields };
 
+static json_t *view_progress_stall(const struct view *view)
+{
+	uint32_t percent = ((const Wire__Progress *)view->record)->slowed_percent;
+
+	return json_integer((json_int_t)slowdown_stall_ms(percent));
+}
+
 static const struct view_field progress_fields[] = {
 	{ "name", TEXT, "the VM; only in the answer to `progress`", view_added },
 	{ "total", NUMBER, "memory to copy, in bytes; or data of a disk that is moved or merged" },
@@ -137,6 +145,10 @@ static const struct view_field progress_fields[] = {
 	{ "foreseen_ms", NUMBER, "how long the copy was expected to take; 0: unknown" },
 	{ "foreseen_pause_ms", NUMBER, "how long the pause was expected to be" },
 	{ "held_ms", NUMBER, "how long it has waited for other migrations" },
+	{ "slowed_percent", NUMBER, "the most by which the guest was slowed down; 0: it was not" },
+	{ "slowed_ms", NUMBER, "for how long it has been slow" },
+	{ "stall_ms", NUMBER, "how long its CPUs stand still at a time for that",
+	  view_progress_stall },
 	{ "of_disks", BOOLEAN,
 	  "the figures refer to local disks; the memory is copied afterwards" },
 	{ 0 },

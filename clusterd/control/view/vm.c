@@ -598,6 +598,11 @@ static const struct view_field vm_fields[] = {
 	{ "max_move_s", NUMBER,
 	  "the maximum duration of a live migration (`migration_timeout`); 0: the cluster setting "
 	  "applies" },
+	{ "max_slowdown", TEXT,
+	  "the most by which the guest is slowed down for a migration, like `50%`; `\"\"`: the "
+	  "cluster setting applies" },
+	{ "max_slowdown_s", NUMBER,
+	  "for how long at most (`max_slowdown_time`); 0: the cluster setting applies" },
 	{ "postcopy_if_needed", BOOLEAN,
 	  "post-copy is used if pre-copy cannot meet these two limits" },
 	{ "quick_if_needed", BOOLEAN,

@@ -126,6 +126,8 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 	add_number(order, "stop_timeout", vm->stop_timeout_s, "s");
 	add_number(order, "max_blackout", vm->max_blackout_ms, "ms");
 	add_number(order, "max_move", vm->max_move_s, "s");
+	add_setting(order, "max_slowdown", vm->max_slowdown);
+	add_number(order, "max_slowdown_time", vm->max_slowdown_s, "s");
 	add_number(order, "back", vm->back_s, "s");
 	add_number(order, "max_cpu_wait", vm->max_cpu_wait, "%");
 	add_number(order, "max_memory_wait", vm->max_memory_wait, "%");

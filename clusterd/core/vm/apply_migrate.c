@@ -21,6 +21,7 @@
 #include "clusterd/core/volume/stale_image.h"
 #include "messages/carry.h"
 #include "messages/vm.h"
+#include "migrate/slowdown_stall.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -370,6 +371,16 @@ static void say_foreseen(uint64_t ms, char *ret_text, size_t size)
 		snprintf(ret_text, size, MSG_VM_FORESEEN, text_format_ms(text, ms));
 }
 
+static void add_slowdown(const Wire__Progress *course, char *text, size_t size)
+{
+	_cleanup_(freep) char *copied = mem_strdup(text);
+	char time[TEXT_QUANTITY_SIZE], stall[TEXT_QUANTITY_SIZE];
+
+	snprintf(text, size, MSG_VM_WAS_SLOWED, copied, course->slowed_percent,
+		 text_format_ms(time, course->slowed_ms),
+		 text_format_ms(stall, slowdown_stall_ms(course->slowed_percent)));
+}
+
 /*
  * The times come from the clocks of both nodes: where they contradict each other, nothing is said.
  */
@@ -406,6 +417,8 @@ void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, cha
 	snprintf(ret_text, size, MSG_VM_COPIED, text_format_ms(copy, copied_ms), copy_foreseen,
 		 op->course->method[0] ? how : rate,
 		 text_format_ms(pause, now_ms - paused_ms), pause_foreseen);
+	if (op->course->slowed_percent)
+		add_slowdown(op->course, ret_text, size);
 }
 
 /* ------------------------------------------------------------------ how it would go */

@@ -18,6 +18,7 @@
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/volume/volume.h"
+#include "clusterd/core/vm/migration_methods.h"
 #include "messages/backup.h"
 #include "messages/guest.h"
 #include "messages/stuck.h"
@@ -550,11 +551,15 @@ static bool on_drop_wanted(struct apply *apply, const struct report *report)
 {
 	Wire__Vm *vm = report->vm;
 
-	if (!report->owner || vm->phase != PHASE(COPYING) || vm->by_postcopy || vm->drop)
+	if (vm->phase != PHASE(COPYING) || vm->by_postcopy || vm->drop)
+		return false;
+	if (!report->owner &&
+	    !(report->to && vm->owner && migration_methods_is_unwatched(apply->state, vm)))
 		return false;
 	vm->drop = WIRE__VM__DROP__DROP_WANTED;
 	vm->since_ms = apply->command->time_ms;
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_STUCK_DROP_WANTED,
+	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm,
+		       report->owner ? MSG_STUCK_DROP_WANTED : MSG_STUCK_UNWATCHED,
 		       node_name(apply->state, vm->from), node_name(apply->state, vm->to));
 	return true;
 }

@@ -20,6 +20,7 @@
 #include "clusterd/core/vm/location_check.h"
 #include "messages/load.h"
 #include "messages/vm.h"
+#include "migrate/slowdown_stall.h"
 
 typedef bool set_fn(struct apply *apply, Wire__Vm *vm, const char *value);
 
@@ -145,25 +146,42 @@ static bool set_balance(struct apply *apply, Wire__Vm *vm, const char *value)
 	return true;
 }
 
-/* 0 is stored for the default. "0%" is refused, because it reads as "must never wait". */
-static bool wait_limit(struct apply *apply, const char *key, const char *value, uint32_t *ret)
+static bool parse_percent(const char *value, uint64_t least, uint64_t most, uint64_t *ret)
 {
 	size_t digits = strspn(value, "0123456789");
 	_cleanup_(freep) char *number = mem_strndup(value, digits);
 	const char *unit = value + digits;
-	uint64_t percent;
 
-	if (!*value || strcmp(value, "default") == 0) {
-		*ret = 0;
-		return true;
-	}
-	if ((*unit && strcmp(unit, "%") != 0 && strcmp(unit, " %") != 0) ||
-	    text_parse_uint(number, 1, 100, &percent) < 0) {
+	return (!*unit || strcmp(unit, "%") == 0 || strcmp(unit, " %") == 0) &&
+	       text_parse_uint(number, least, most, ret) >= 0;
+}
+
+/* 0 is stored for the default. "0%" is refused, because it reads as "must never wait". */
+static bool wait_limit(struct apply *apply, const char *key, const char *value, uint32_t *ret)
+{
+	uint64_t percent = 0;
+
+	if (*value && strcmp(value, "default") != 0 && !parse_percent(value, 1, 100, &percent)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_LOAD_LIMIT_INVALID, key,
 			     value);
 		return false;
 	}
 	*ret = (uint32_t)percent;
+	return true;
+}
+
+static bool set_max_slowdown(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	char text[24] = "";
+	uint64_t percent;
+
+	if (parse_percent(value, 0, SLOWDOWN_PERCENT_MAX, &percent)) {
+		snprintf(text, sizeof(text), "%u%%", (unsigned)percent);
+	} else if (*value && strcmp(value, "default") != 0) {
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_SLOWDOWN_INVALID, value);
+		return false;
+	}
+	record_text(&vm->max_slowdown, text);
 	return true;
 }
 
@@ -267,6 +285,11 @@ static bool set_max_blackout(struct apply *apply, Wire__Vm *vm, const char *valu
 static bool set_max_move(struct apply *apply, Wire__Vm *vm, const char *value)
 {
 	return time_up_to(apply, "max_move", value, 1000, 86400, &vm->max_move_s);
+}
+
+static bool set_max_slowdown_time(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	return time_up_to(apply, "max_slowdown_time", value, 1000, 86400, &vm->max_slowdown_s);
 }
 
 /* "n1,n2" as node numbers; "" is none. */
@@ -416,6 +439,8 @@ static const struct {
 	{ "max_move", set_max_move },
 	{ "quick_if_needed", set_quick },
 	{ "postcopy_if_needed", set_postcopy, FEATURE_COPY_METHODS },
+	{ "max_slowdown", set_max_slowdown, FEATURE_SLOWDOWN },
+	{ "max_slowdown_time", set_max_slowdown_time, FEATURE_SLOWDOWN },
 	{ "apart", set_apart },
 	{ "spread", set_spread },
 	{ "together", set_together },

@@ -121,6 +121,8 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 	vm->no_protect_network = source->no_protect_network;
 	vm->max_blackout_ms = source->max_blackout_ms;
 	vm->max_move_s = source->max_move_s;
+	vm->max_slowdown = source->max_slowdown;
+	vm->max_slowdown_s = source->max_slowdown_s;
 	vm->quick_if_needed = source->quick_if_needed;
 	vm->postcopy_if_needed = source->postcopy_if_needed;
 	vm->restart_on_shutdown = source->restart_on_shutdown;

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "clusterd/core/vm/exec_phase.h"
+#include "clusterd/core/vm/migration_methods.h"
 #include "messages/stuck.h"
 #include "messages/surroundings.h"
 #include "messages/vm.h"
@@ -273,6 +274,34 @@ static bool drops_arrival(struct vm_context *context)
 	return true;
 }
 
+/* A daemon that systemd starts again is back sooner, and ends the copy itself. */
+enum { UNWATCHED_LOOKS = 15, UNWATCHED_LOOK_MS = 1000 };
+
+/* libvirt goes on without the source's daemon, and only the end of the copy ends a slowdown. */
+static void end_unwatched_copy(struct vm_context *context)
+{
+	struct local_vm *local = context->local;
+	uint64_t now_ms = context->core->now_ms;
+
+	if (context->vm->drop || !migration_methods_slowdown(context->core->state, context->vm))
+		return;
+	if (local->watched_generation != context->vm->generation) {
+		local->watched_generation = context->vm->generation;
+		local->watched_ms = now_ms;
+		local->unwatched_looks = 0;
+	}
+	if (now_ms >= local->watched_ms + UNWATCHED_LOOK_MS) {
+		bool is_unwatched =
+			migration_methods_is_unwatched(context->core->state, context->vm);
+
+		local->watched_ms = now_ms;
+		local->unwatched_looks = is_unwatched ? local->unwatched_looks + 1 : 0;
+	}
+	if (local->unwatched_looks >= UNWATCHED_LOOKS)
+		exec_report(context, SAYS(DROP_WANTED), CAUSE(UNKNOWN), "");
+	update_wake(context->update, local->watched_ms + UNWATCHED_LOOK_MS);
+}
+
 static void copying_destination(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
@@ -289,8 +318,10 @@ static void copying_destination(struct vm_context *context)
 		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");
 		return;
 	}
-	if (context->vm->owner != 0)
+	if (context->vm->owner != 0) {
+		end_unwatched_copy(context);
 		return;
+	}
 	/* The only copy was resumed by hand. */
 	if (domain_is(context, STATE(RUNNING)) && !local->job) {
 		exec_report(context, SAYS(READY), CAUSE(UNKNOWN), "");

@@ -3,8 +3,10 @@
 
 #include <stdlib.h>
 
+#include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
+#include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "migrate/copy_method.h"
 
@@ -30,6 +32,27 @@ static uint64_t xbzrle_cache_mib(const struct state *state, const Wire__Vm *vm)
 	       100;
 }
 
+/* A fallback that the VM has chosen comes first, and no migration by choice is worth a slowdown. */
+uint32_t migration_methods_slowdown(const struct state *state, const Wire__Vm *vm)
+{
+	if (feature_level(state) < FEATURE_SLOWDOWN ||
+	    ((vm->postcopy_if_needed || vm->quick_if_needed) && !carry_under_way(vm)) ||
+	    arbiter_is_optional(arbiter_cause(state, vm)))
+		return 0;
+	if (*vm->max_slowdown)
+		return (uint32_t)strtoul(vm->max_slowdown, NULL, 10);
+	return (uint32_t)state_setting_number(state, SET_MIGRATION_MAX_SLOWDOWN_PERCENT);
+}
+
+bool migration_methods_is_unwatched(const struct state *state, const Wire__Vm *vm)
+{
+	const Wire__Node *source = state_node(state, vm->from);
+
+	return source && !vm->by_postcopy && migration_methods_slowdown(state, vm) &&
+	       (source->state == WIRE__NODE__STATE__DAEMON_DOWN ||
+		source->state == WIRE__NODE__STATE__LEFT);
+}
+
 void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint32_t to,
 			     Wire__DomMigrate *migrate)
 {
@@ -46,6 +69,9 @@ void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint
 	}
 	migrate->may_postcopy = vm->postcopy_if_needed && !migrate->carry;
 	migrate->postcopy = vm->by_postcopy;
+	migrate->max_slowdown = migration_methods_slowdown(state, vm);
+	migrate->max_slowdown_ms = 1000 * (uint32_t)(
+		vm->max_slowdown_s ?: state_setting_number(state, SET_MIGRATION_MAX_SLOWDOWN_S));
 }
 
 /*

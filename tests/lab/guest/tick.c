@@ -24,13 +24,14 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { BLOCK = 4096, PAGE = 4096, CANARY_MS = 1000, DIRTY_SLICE_MS = 10 };
+enum { BLOCK = 4096, PAGE = 4096, CANARY_MS = 1000, DIRTY_SLICE_MS = 10, RUNNING_SLICE_MS = 1 };
 
 struct guest {
 	char name[64];
 	char boot[9]; /* the first eight digits of the kernel's boot id */
 	long interval_ms;
 	long dirty_mb_s;
+	long by_cpu;
 	long fill_mb;
 	long wss_mb;
 };
@@ -142,6 +143,26 @@ static uint64_t now_ms(void)
 }
 
 /*
+ * The rate goes by the time in which the guest runs, as that of real work does. An emulated guest
+ * is not told of stolen time, so a sleep that took far too long counts as one that did not.
+ */
+static void dirty_while_running(volatile uint64_t *memory, size_t pages, uint64_t mb_s)
+{
+	uint64_t ran_ms = 0, done = 0, last_ms = now_ms();
+	size_t at = 0;
+
+	for (;;) {
+		uint64_t passed_ms = now_ms() - last_ms;
+
+		last_ms += passed_ms;
+		ran_ms += passed_ms <= 4 * RUNNING_SLICE_MS ? passed_ms : RUNNING_SLICE_MS;
+		for (; done < ran_ms * mb_s * 1000 / PAGE; done++, at = (at + 1) % pages)
+			memory[at * (PAGE / sizeof(*memory))]++;
+		sleep_ms(RUNNING_SLICE_MS);
+	}
+}
+
+/*
  * The rate goes by the clock: a guest that was kept from running makes up for it, at most by one
  * round. The counters are wide, because QEMU copies a page that is zero again in no time.
  */
@@ -175,6 +196,8 @@ static void run_dirtier(const struct guest *g, int filling_fd)
 	close(filling_fd);
 	while (g->dirty_mb_s <= 0 || !size)
 		pause();
+	if (g->by_cpu)
+		dirty_while_running(memory, size / PAGE, (uint64_t)g->dirty_mb_s);
 	keep_dirtying(memory, size / PAGE, (uint64_t)g->dirty_mb_s);
 }
 
@@ -220,6 +243,7 @@ int main(void)
 	g.interval_ms = setting_number(cmdline, "tick.interval_ms=", 100);
 	g.dirty_mb_s = setting_number(cmdline, "tick.dirty_mb_s=", 0);
 	g.wss_mb = setting_number(cmdline, "tick.wss_mb=", 32);
+	g.by_cpu = setting_number(cmdline, "tick.by_cpu=", 0);
 	g.fill_mb = setting_number(cmdline, "tick.fill_mb=", 0);
 
 	strange = mmap(NULL, sizeof(*strange), PROT_READ | PROT_WRITE,

@@ -82,12 +82,23 @@ export interface Replica {
 }
 
 type TextSetting =
-  "notes" | "priority" | "drain" | "on_hang" | "cpu" | "apart" | "spread" | "together" | "near" | "ready";
+  | "notes"
+  | "priority"
+  | "drain"
+  | "on_hang"
+  | "cpu"
+  | "apart"
+  | "spread"
+  | "together"
+  | "near"
+  | "ready"
+  | "max_slowdown";
 type NumberSetting =
   | "stop_timeout_s"
   | "hang_timeout_s"
   | "max_blackout_ms"
   | "max_move_s"
+  | "max_slowdown_s"
   | "back_s"
   | "max_cpu_wait"
   | "max_memory_wait";

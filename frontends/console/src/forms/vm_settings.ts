@@ -152,6 +152,12 @@ const groups = (): Record<string, Setting[]> => ({
     },
     amount("downtime=", "Longest pause", "ms", vm => vm.max_blackout_ms),
     amount("migration_timeout=", "Longest migration", "s", vm => vm.max_move_s),
+    {
+      ...amount("max_slowdown=", "Greatest slowdown of a busy guest", "%", () => 0, "default"),
+      help: "0 forbids it.",
+      read: vm => (vm.max_slowdown || "").replace("%", ""),
+    },
+    amount("max_slowdown_time=", "Longest slowdown", "s", vm => vm.max_slowdown_s),
     yesNo("quick_if_needed=", "Pause it if these limits cannot be met", vm => vm.quick_if_needed),
     yesNo(
       "postcopy_if_needed=",

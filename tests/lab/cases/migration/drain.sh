@@ -71,6 +71,7 @@ note "one that changes its memory faster than it is carried away: it is paused f
 # must be shorter than that third, or the next one goes by a file.
 guest_mib=256 guest_options="tick.dirty_mb_s=150 tick.wss_mb=64" add_on drain-busy n1
 done_ ctl vm set drain-busy downtime=100ms
+set_for_now migration.max_slowdown_percent 0
 set_for_now migration.bandwidth_mib_s 28
 one_boot=$(boot drain-busy)
 done_ ctl node drain n1 --deadline 120s --no-wait

@@ -9,6 +9,7 @@ longer='the migration needs a pause of .*, more than downtime. allows'
 # 26 MiB/s the agent would look ahead, and not begin.
 guest_mib=256 guest_options="tick.dirty_mb_s=150 tick.wss_mb=96" add_on $name n1
 set_for_now migration.xbzrle_percent 0
+set_for_now migration.max_slowdown_percent 0
 set_for_now migration.bandwidth_mib_s 28
 one_boot=$(boot $name)
 has "the plan" "$longer" "$(ctl vm migrate $name n2 --plan 2>&1)"

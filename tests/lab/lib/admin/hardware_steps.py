@@ -23,6 +23,8 @@ class Set(Plain):
         ("on_guest_shutdown=restart", "restart_on_shutdown", True), ("on_guest_shutdown=stop", "restart_on_shutdown", False),
         ("downtime=2s", "max_blackout_ms", 2000), ("quick_if_needed=yes", "quick_if_needed", True),
         ("postcopy_if_needed=yes", "postcopy_if_needed", True), ("tags=+a", "tags", ["a"]),
+        ("max_slowdown=0%", "max_slowdown", "0%"), ("max_slowdown=default", "max_slowdown", ""),
+        ("max_slowdown_time=1m", "max_slowdown_s", 60),
         ("notes=it's <b>\"x\"</b>; $HOME", "notes", "it's <b>\"x\"</b>; $HOME"),
         ("backup=sun 03:00", "schedule", "sun 03:00"), ("backup=no", "schedule", ""),
         *((f"{key}={word}", key, value) for key in ("max_cpu_wait", "max_memory_wait") for word, value in (("5%", 5), ("default", 0))),

@@ -68,7 +68,8 @@ def facts_of(site, record):
         "site": (record["site"] or {}).get("state", "here"),
         "replicas": {"vault" if replica["vault"] else "site": replica["paused"] for replica in replicas_of(record)},
         **{key: record[key] for key in SETTINGS},
-        **{key: record.get(key, 0) for key in ("max_cpu_wait", "max_memory_wait")},
+        **{key: record.get(key, 0) for key in ("max_cpu_wait", "max_memory_wait", "max_slowdown_s")},
+        "max_slowdown": record.get("max_slowdown", ""),
     }
 
 

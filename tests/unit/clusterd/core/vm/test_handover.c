@@ -486,6 +486,28 @@ static void test_copy_is_dropped(void)
 	}
 }
 
+/* Only a guest that may be slow is worth the loss of a copy that could still complete. */
+static void test_source_has_no_daemon(void)
+{
+	for (int may_slow = 0; may_slow <= 1; may_slow++) {
+		struct world *world = copied_slowly();
+
+		world_raise_level(world, FEATURE_SLOWDOWN);
+		world_set_cluster(world, "migration.max_slowdown_percent", may_slow ? "90" : "0");
+		world_kill_daemon(world, 1);
+		world_settle(world, 10000);
+		TRACE_EXPECT(world, "");
+		world_settle(world, 20000);
+		TRACE_EXPECT(world, may_slow ? "n2: web1 dropped\n" : "");
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_STUCK_UNWATCHED, "from=n1"), may_slow);
+		world_start_daemon(world, 1);
+		world_settle(world, 60000);
+		CU_ASSERT_EQUAL(world_runs(world, "web1"), 1);
+		CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
+		world_free(world);
+	}
+}
+
 static void test_answer_without_look(void)
 {
 	struct world *world = copied_slowly();
@@ -586,6 +608,7 @@ UNIT_MAIN("clusterd/core/vm/handover", { "source_fenced", test_source_fenced },
 	  { "switch_never_ends", test_switch_never_ends },
 	  { "libvirtd_wakes", test_libvirtd_wakes }, { "copy_is_dropped", test_copy_is_dropped },
 	  { "refusal_waits", test_refusal_waits }, { "stuck_is_stopped", test_stuck_is_stopped },
+	  { "source_has_no_daemon", test_source_has_no_daemon },
 	  { "answer_without_look", test_answer_without_look },
 	  { "copy_stays_unfit", test_copy_stays_unfit },
 	  { "ends_on_arrival", test_ends_on_arrival }, { "last_copy_ends", test_last_copy_ends })

@@ -77,6 +77,35 @@ static void test_xbzrle(void)
 	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, &drain).cache_mib, 0);
 }
 
+static void test_slowdown(void)
+{
+	Wire__Operation op = WIRE__OPERATION__INIT;
+	Wire__Cluster cluster = WIRE__CLUSTER__INIT;
+	Wire__Vm vm = WIRE__VM__INIT;
+	struct state *state = state_new();
+
+	CU_ASSERT_EQUAL(allowed("7.2.19", "7.2.19", NULL, NULL).max_slowdown, 0);
+	cluster.id = 1;
+	cluster.feature_level = 4;
+	put(state, WIRE__TABLE__TABLE_CLUSTER, 1, &cluster.base);
+	CU_ASSERT_EQUAL(migration_methods_slowdown(state, &vm), 90);
+	vm.max_slowdown = (char *)"0%";
+	CU_ASSERT_EQUAL(migration_methods_slowdown(state, &vm), 0);
+	vm.max_slowdown = (char *)"99%";
+	vm.quick_if_needed = true;
+	CU_ASSERT_EQUAL(migration_methods_slowdown(state, &vm), 0);
+	vm.quick_if_needed = false;
+	vm.op = op.id = 7;
+	op.kind = WIRE__OPERATION__KIND__LIVE;
+	op.cause = WIRE__VM_MOVE__CAUSE__DRAIN;
+	put(state, WIRE__TABLE__TABLE_OPERATION, op.id, &op.base);
+	CU_ASSERT_EQUAL(migration_methods_slowdown(state, &vm), 99);
+	op.cause = WIRE__VM_MOVE__CAUSE__LOAD;
+	put(state, WIRE__TABLE__TABLE_OPERATION, op.id, &op.base);
+	CU_ASSERT_EQUAL(migration_methods_slowdown(state, &vm), 0);
+	state_free(state);
+}
+
 static void test_live_save(void)
 {
 	Wire__Drain drain = WIRE__DRAIN__INIT;
@@ -132,5 +161,6 @@ static void test_switchover(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/migration_methods", { "multifd", test_multifd },
-	  { "xbzrle", test_xbzrle }, { "live save", test_live_save },
+	  { "xbzrle", test_xbzrle }, { "slowdown", test_slowdown },
+	  { "live save", test_live_save },
 	  { "switchover", test_switchover })
