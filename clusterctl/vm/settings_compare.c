@@ -16,6 +16,7 @@ static const struct {
 	{ "backup_keep", "backup", "keep" },
 	{ "backup_skip", "backup", "skip" },
 	{ "managed", NULL, "unmanaged" },
+	{ "max_slowdown_time", NULL, "max_slowdown_s" },
 	{ "owners", NULL, "possible_owners" },
 	{ "prefer", NULL, "preferred_owners" },
 	{ "os", NULL, "is_windows" },

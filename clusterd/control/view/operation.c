@@ -147,7 +147,7 @@ static const struct view_field progress_fields[] = {
 	{ "held_ms", NUMBER, "how long it has waited for other migrations" },
 	{ "slowed_percent", NUMBER, "the most by which the guest was slowed down; 0: it was not" },
 	{ "slowed_ms", NUMBER, "for how long it has been slow" },
-	{ "stall_ms", NUMBER, "how long its CPUs stand still at a time for that",
+	{ "stall_ms", NUMBER, "how long its CPUs stall at a time for that",
 	  view_progress_stall },
 	{ "of_disks", BOOLEAN,
 	  "the figures refer to local disks; the memory is copied afterwards" },

@@ -74,7 +74,7 @@ static void test_offers(void)
 		{ "vm|stop|t", "tag=" },
 		{ "vm|list|state=s", "state=stopped state=saved" },
 		{ "vm|set|web1|m", "memory= managed= max_cpu_wait= max_memory_wait= "
-				   "migration_timeout=" },
+				   "migration_timeout= max_slowdown= max_slowdown_time=" },
 		{ "vm|add|f|--set|me", "" },
 		{ "vm|nic|add|web1|", "bridge= network= vlan= link= rate= queues= mtu=" },
 		{ "--json|vm|show|d", "db1" },

@@ -503,7 +503,8 @@ static void test_source_has_no_daemon(void)
 		world_start_daemon(world, 1);
 		world_settle(world, 60000);
 		CU_ASSERT_EQUAL(world_runs(world, "web1"), 1);
-		CU_ASSERT_EQUAL(phase(world), PHASE(RUN));
+		/* The next daemon begins a copy again that nobody has dropped. */
+		CU_ASSERT_EQUAL(phase(world), may_slow ? PHASE(RUN) : PHASE(COPYING));
 		world_free(world);
 	}
 }
