@@ -114,8 +114,9 @@ class WayBack(Step):
             self.wrong("effect", f"the VM still has its {slips}")
 
     def judge_failure(self, before: UntidyLook) -> None:
+        """last_node would not tell that the VM has run: a failed start sets it, too."""
         record = before.record(self.vm)
-        if record and record["last_node"] and set(slips_of(record)) - {"CPU model"} and before.cluster["level"] >= LEVEL \
+        if record and record["chain_last"] and set(slips_of(record)) - {"CPU model"} and before.cluster["level"] >= LEVEL \
                 and "has no pending edit" in self.answer.text:
             self.wrong("effect", "the VM has run before its slip, and there is no way back")
 
