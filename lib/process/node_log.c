@@ -21,6 +21,7 @@
 #include "process/run.h"
 
 enum { QEMU_FILE_MAX = 256 << 10, CONF_FILE_MAX = 64 << 10, WHY_MAX = 200, NOT_FOUND = 127 };
+enum { READING_MAX = 256 << 10 };
 
 const char *const node_log_sources[] = { "clusterd", "system",  "corosync", "libvirt",
 					 "qemu",     "storage", "kernel",   NULL };
@@ -234,6 +235,49 @@ static void read_qemu(const struct node_log_query *query, struct buf *raw, struc
 	globfree(&found);
 }
 
+/* Only what the kernel already knows: nothing here waits for a BMC, a switch or an array. */
+static void add_readings(const struct node_log_query *query, struct buf *raw)
+{
+	static const char *const commands[][5] = {
+		{ "ip", "-details", "-statistics", "address" },
+		{ "ip", "route", "show", "table", "all" },
+		{ "lsblk", "--output", "KNAME,TYPE,SIZE,LOG-SEC,TRAN,VENDOR,MODEL,REV,WWN,STATE" },
+	};
+	static const char *const patterns[] = {
+		CLUSTERD_RUN_DIR "/" NODE_LOG_HARDWARE_FILE,
+		"/sys/devices/system/edac/mc/mc*/?e_count",
+		"/proc/net/bonding/*",
+		"/sys/class/net/*/speed",
+		"/sys/block/*/device/access_state",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+		_cleanup_(run_result_free) struct run_result result = { 0 };
+		_cleanup_(argv_free) struct argv argv = { 0 };
+
+		begin_command(query, commands[i][0], &argv);
+		for (size_t k = 1; k < ARRAY_SIZE(commands[i]) && commands[i][k]; k++)
+			argv_add(&argv, commands[i][k]);
+		if (run_command(&argv, query->timeout_ms / 8, &result) == 0 && result.output.len)
+			buf_printf(raw, "==> %s %s <==\n%.*s", commands[i][0], commands[i][1],
+				   READING_MAX, buf_str(&result.output));
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(patterns); i++) {
+		_cleanup_(freep) char *pattern = mem_printf("%s%s", root_of(query), patterns[i]);
+		_cleanup_(globfree) glob_t found = { 0 };
+
+		glob(pattern, 0, NULL, &found);
+		for (size_t k = 0; k < found.gl_pathc; k++) {
+			_cleanup_(buf_free) struct buf text = { 0 };
+
+			/* A link without a speed refuses to be read. */
+			if (read_tail(found.gl_pathv[k], READING_MAX, &text) >= 0)
+				buf_printf(raw, "==> %s <==\n%s\n", found.gl_pathv[k],
+					   buf_str(&text));
+		}
+	}
+}
+
 static void read_system(const struct node_log_query *query, struct buf *raw)
 {
 	static const char *const files[] = { "/etc/os-release", "/etc/corosync/corosync.conf",
@@ -265,6 +309,7 @@ static void read_system(const struct node_log_query *query, struct buf *raw)
 			buf_printf(raw,
 				   "The log cannot be read: %s\n", strerror(r < 0 ? -r : EFBIG));
 	}
+	add_readings(query, raw);
 }
 
 static bool read_source(const struct node_log_query *query, struct buf *raw, struct node_log *log)

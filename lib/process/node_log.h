@@ -17,8 +17,12 @@ enum {
 	NODE_LOG_ENTRIES_MAX = 20000,
 };
 
+/* In the directory under /run: what the hardware watch's programs have printed last. */
+#define NODE_LOG_HARDWARE_FILE "hardware.txt"
+
 /*
- * The names of the logs of a report, up to a NULL. "system" has versions and configuration files.
+ * The names of the logs of a report, up to a NULL. "system" has versions, configuration files, and
+ * raw readings of hardware, network and disks.
  * There are two more: "patching" is a part of "clusterd", and "updates" is node_updates_read().
  */
 extern const char *const node_log_sources[];

@@ -17,9 +17,11 @@
 #include "process/run.h"
 
 enum { TOOL_MS = 60000, OUTPUT_MAX = 4 << 20, STACK_DEPTH_MAX = 16, NO_PROGRAM = -2 };
+enum { PRINTED_MAX = 32 << 10 };
 
 /* The program's output, for the caller to free; NULL: it has hung, or the status is NO_PROGRAM. */
-static char *run_tool(const char *root, const char *const *words, int *ret_status)
+static char *run_tool(const char *root, const char *const *words, struct buf *printed,
+		      int *ret_status)
 {
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 	_cleanup_(argv_free) struct argv argv = { 0 };
@@ -27,9 +29,14 @@ static char *run_tool(const char *root, const char *const *words, int *ret_statu
 	int r;
 
 	argv_addf(&argv, "%s%s%s", root, *root ? "/bin/" : "", words[0]);
-	for (words++; *words; words++)
+	buf_printf(printed, "$ %s", words[0]);
+	for (words++; *words; words++) {
 		argv_add(&argv, *words);
+		buf_printf(printed, " %s", *words);
+	}
 	r = run_program(&run, NULL, 0, TOOL_MS, &result);
+	buf_printf(printed, "\n%.*s\n", PRINTED_MAX,
+		   r < 0 ? strerror(-r) : buf_str(&result.output));
 	if (r == -ENOENT)
 		*ret_status = NO_PROGRAM;
 	if (r < 0 || !result.exited)
@@ -39,9 +46,10 @@ static char *run_tool(const char *root, const char *const *words, int *ret_statu
 }
 
 /* smartctl reports its findings in the exit status, too, so only the output counts. */
-static json_t *run_json_tool(const char *root, const char *const *words, int *ret_status)
+static json_t *run_json_tool(const char *root, const char *const *words, struct buf *printed,
+			     int *ret_status)
 {
-	_cleanup_(freep) char *output = run_tool(root, words, ret_status);
+	_cleanup_(freep) char *output = run_tool(root, words, printed, ret_status);
 
 	return output ? json_loads(output, 0, NULL) : NULL;
 }
@@ -77,6 +85,7 @@ void hardware_findings_free(struct hardware_findings *findings)
 	buf_free(&findings->faults);
 	buf_free(&findings->sources);
 	buf_free(&findings->gaps);
+	buf_free(&findings->printed);
 }
 
 /* ---------------------------------------------------------------- the BMC */
@@ -84,7 +93,7 @@ void hardware_findings_free(struct hardware_findings *findings)
 enum sensors { SENSORS_READ, SENSORS_NONE, SENSORS_SILENT, SENSORS_NO_TOOL, SENSORS_NO_BMC };
 
 static enum sensors read_sensors(const char *root, enum sensor_type type,
-				 Wire__HardwareNotes *notes, struct buf *faults)
+				 Wire__HardwareNotes *notes, struct hardware_findings *findings)
 {
 	_cleanup_(freep) char *device = mem_printf("%s/dev/ipmi0", root), *output = NULL;
 	_cleanup_(freep) char *number = mem_printf("0x%02x", type);
@@ -93,10 +102,10 @@ static enum sensors read_sensors(const char *root, enum sensor_type type,
 	if (access(device, F_OK) != 0)
 		return SENSORS_NO_BMC;
 	output = run_tool(root, (const char *const[]){ "ipmitool", "sdr", "type", number, NULL },
-			  &status);
+			  &findings->printed, &status);
 	if (!output)
 		return status == NO_PROGRAM ? SENSORS_NO_TOOL : SENSORS_SILENT;
-	if (hardware_judge_sensors(type, output, notes, faults) && status == 0)
+	if (hardware_judge_sensors(type, output, notes, &findings->faults) && status == 0)
 		return SENSORS_READ;
 	return status == 0 ? SENSORS_NONE : SENSORS_SILENT;
 }
@@ -187,7 +196,7 @@ enum reading reading_of_memory(const char *root, uint64_t hour, Wire__HardwareNo
 			       struct hardware_findings *findings)
 {
 	bool has_edac = count_errors(root, hour, notes, &findings->faults);
-	enum sensors sensors = read_sensors(root, SENSOR_MEMORY, notes, &findings->faults);
+	enum sensors sensors = read_sensors(root, SENSOR_MEMORY, notes, findings);
 
 	if (has_edac)
 		hardware_list_add(&findings->sources, "the kernel's error counters");
@@ -246,7 +255,7 @@ static void check_smart(const char *root, const char *name, struct hardware_find
 					    (const char *const[]){ "smartctl", "--json", "--health",
 								   "--attributes", "--log=error",
 								   path, NULL },
-					    &status);
+					    &findings->printed, &status);
 
 	if (hardware_judge_disk(name, report, &findings->faults))
 		hardware_list_add(&findings->sources, "SMART of %s", name);
@@ -276,7 +285,7 @@ enum reading reading_of_disks(const char *root, uint64_t hour, Wire__HardwareNot
 					  (const char *const[]){ "lsblk", "--json", "--output",
 								 "NAME,KNAME,TYPE,MOUNTPOINTS",
 								 NULL },
-					  &status);
+					  &findings->printed, &status);
 	json_auto_t *found = json_object();
 	_cleanup_(buf_free) struct buf unread = { 0 };
 	enum sensors sensors;
@@ -292,7 +301,7 @@ enum reading reading_of_disks(const char *root, uint64_t hour, Wire__HardwareNot
 		else if (strncmp(json_string_value(type), "raid", strlen("raid")) == 0)
 			check_raid(root, name, findings);
 	}
-	sensors = read_sensors(root, SENSOR_DRIVE, notes, &findings->faults);
+	sensors = read_sensors(root, SENSOR_DRIVE, notes, findings);
 	if (unread.len && sensors != SENSORS_READ)
 		hardware_list_add(&findings->gaps, "%s", buf_str(&unread));
 	note_sensors(sensors, "drive", unread.len != 0, findings);
@@ -304,14 +313,14 @@ enum reading reading_of_disks(const char *root, uint64_t hour, Wire__HardwareNot
 enum reading reading_of_temperature(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
 				    struct hardware_findings *findings)
 {
-	enum sensors sensors = read_sensors(root, SENSOR_TEMPERATURE, notes, &findings->faults);
+	enum sensors sensors = read_sensors(root, SENSOR_TEMPERATURE, notes, findings);
 
 	(void)hour;
 	note_sensors(sensors, "temperature", true, findings);
 	if (sensors > SENSORS_NONE)
 		return conclude(findings, sensors);
 	/* The fans of a blade are those of its enclosure. */
-	sensors = read_sensors(root, SENSOR_FAN, notes, &findings->faults);
+	sensors = read_sensors(root, SENSOR_FAN, notes, findings);
 	note_sensors(sensors, "fan", false, findings);
 	return conclude(findings, sensors);
 }
@@ -319,12 +328,11 @@ enum reading reading_of_temperature(const char *root, uint64_t hour, Wire__Hardw
 enum reading reading_of_power(const char *root, uint64_t hour, Wire__HardwareNotes *notes,
 			      struct hardware_findings *findings)
 {
-	enum sensors sensors = read_sensors(root, SENSOR_POWER_SUPPLY, notes, &findings->faults);
+	enum sensors sensors = read_sensors(root, SENSOR_POWER_SUPPLY, notes, findings);
 
 	(void)hour;
 	if (sensors <= SENSORS_NONE) {
-		enum sensors units =
-			read_sensors(root, SENSOR_POWER_UNIT, notes, &findings->faults);
+		enum sensors units = read_sensors(root, SENSOR_POWER_UNIT, notes, findings);
 
 		sensors = units == SENSORS_NONE ? sensors : units;
 	}

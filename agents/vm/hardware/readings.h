@@ -21,6 +21,7 @@ struct hardware_findings {
 	struct buf faults;
 	struct buf sources;	/* what has been read */
 	struct buf gaps;	/* why the part, or some of it, is not watched */
+	struct buf printed;	/* no list: each program that was run, and its output */
 };
 void hardware_findings_free(struct hardware_findings *findings);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/hardware/watch.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +10,9 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "conf/state_file.h"
+#include "file/file.h"
 #include "process/clock.h"
+#include "process/node_log.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 #include "wire/utf8.h"
@@ -90,11 +93,12 @@ static void list_parts(Wire__HardwarePart ***list, size_t *n)
 	pthread_mutex_unlock(&lock);
 }
 
-static void read_part(struct hardware_part *part, Wire__HardwareNotes *notes)
+static void read_part(struct hardware_part *part, Wire__HardwareNotes *notes, struct buf *printed)
 {
 	_cleanup_(hardware_findings_free) struct hardware_findings found = { 0 };
 	enum reading reading = part->read(watched.root, clock_ms() / HOUR_MS, notes, &found);
 
+	buf_append_str(printed, buf_str(&found.printed));
 	/* A BMC that is busy for a moment is no news. */
 	part->gaps = found.gaps.len ? part->gaps + 1 : 0;
 	if (!part->gaps && (reading != READING_UNKNOWN || !part->is_watched))
@@ -112,13 +116,27 @@ static void read_part(struct hardware_part *part, Wire__HardwareNotes *notes)
 		set_fault(part, buf_str(&found.faults));
 }
 
+/* The programs may take a minute, which clusterctl report does not have. */
+static void keep_for_report(const struct buf *printed)
+{
+	_cleanup_(freep) char *path = mem_printf("%s/" NODE_LOG_HARDWARE_FILE, watched.run_dir);
+	_cleanup_(freep) char *draft = mem_printf("%s.new", path);
+	_cleanup_(closep) int fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+	if (fd >= 0 && file_write_all(fd, printed->data, printed->len) == 0)
+		file_rename(draft, path);
+}
+
 static void *watch_hardware(void *context)
 {
 	Wire__HardwareNotes *notes = context;
 
 	for (;;) {
+		_cleanup_(buf_free) struct buf printed = { 0 };
+
 		for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-			read_part(&parts[i], notes);
+			read_part(&parts[i], notes, &printed);
+		keep_for_report(&printed);
 		list_faults(&notes->faults, &notes->n_faults);
 		list_parts(&notes->parts, &notes->n_parts);
 		state_file_write(watched.run_dir, NOTES_FILE, &notes->base);

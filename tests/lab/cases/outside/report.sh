@@ -73,6 +73,7 @@ equal "the mode" 600 "$(stat -c %a "$lab_dir/nodes/n1/var/tmp/all.tar.gz")"
 equal "the secrets" "" "$(grep -rF -e PLANTED -e "$key" -e "$(od -An -vtx1 "$lab_dir/secret.key" | tr -d ' \n')" "$scratch/all" || true)"
 for found in 'nodes/n1/storage.log:the line after it' 'nodes/n2/storage.log:half an hour ago' 'nodes/n2/libvirt.log:POST https' \
 	'nodes/n2/qemu.log:starting up libvirt' 'nodes/n3/corosync.log:TOTEM' 'nodes/n3/system.log:ring0_addr' \
+	'nodes/n2/system.log:inet 10.77.0.2' 'nodes/n2/system.log:^. lsblk --json' \
 	'definitions/secretive.xml:<graphics' 'state/volumes.json:test.lab:array' 'state/channels.json:hidden' \
 	'state/events.json:vm seeded' 'state/nodes.json:qemu_version'; do
 	done_ grep -q "${found#*:}" "$scratch/all/${found%%:*}"
