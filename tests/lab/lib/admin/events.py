@@ -624,6 +624,8 @@ class IncidentApprove(NodeIsCut):
 
     def strike(self, world, before):
         node = self.args["node"]
+        if self.has_left(before):
+            return super().strike(world, before)  # it has no incident to answer
         world.ctl("settings", "set", "fence.budget", "0")
         super().strike(world, before)
         self.await_loss(world)
