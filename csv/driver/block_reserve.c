@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The owner of a LUN, and the nodes that may write to it. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -14,6 +16,7 @@
 #include "csv/reservation_key.h"
 #include "csv/storage/mounts.h"
 #include "csv/storage/persistent_reservation.h"
+#include "file/file.h"
 #include "messages/volume.h"
 #include "process/clock.h"
 
@@ -386,16 +389,49 @@ int block_own(const struct volume_spec *spec, char *why)
 	return r < 0 ? block_explain(r, MSG_LUN_RESERVING, device.wwid, why) : 0;
 }
 
+/* NULL: there is no place for it. */
+static char *cut_file(const struct volume_spec *spec, const struct lun_device *device)
+{
+	const char *run_dir = block_place(spec)->run_dir;
+
+	return run_dir && !strchr(device->wwid, '/')
+		       ? mem_printf("%s/cutting-%s", run_dir, device->wwid)
+		       : NULL;
+}
+
+bool block_cut_begin(const struct volume_spec *spec, const struct lun_device *device)
+{
+	_cleanup_(freep) char *file = cut_file(spec, device);
+	_cleanup_(closep) int fd =
+		file ? open(file, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+
+	return file && fd < 0 && errno == EEXIST;
+}
+
+int block_cut_end(const struct volume_spec *spec, const struct lun_device *device, struct lun *lun,
+		  bool follows_failure, int result)
+{
+	_cleanup_(freep) char *file = cut_file(spec, device);
+	bool is_refused = result == -EBADE || result == -EINVAL;
+
+	if (result == 0 && follows_failure && scsi_reset(lun_scsi(lun)) < 0)
+		return -EINPROGRESS;
+	if (file && (result == 0 || (is_refused && !follows_failure)))
+		unlink(file);
+	return result;
+}
+
 int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 {
 	struct lun_device device;
-	bool is_aborting = false;
+	bool follows_failure;
 	int r = block_need_key(spec, why);
 
 	if (r == 0)
 		r = block_reach(spec, &device, why);
 	if (r < 0)
 		return r;
+	follows_failure = block_cut_begin(spec, &device);
 	r = -EIO;
 	for (size_t i = 0; i < device.paths_n; i++) {
 		_cleanup_(lun_closep) struct lun *lun = NULL;
@@ -405,9 +441,8 @@ int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 		r = block_open_path(spec, &device, i, &lun);
 		if (r == 0)
 			r = lun_cut(lun, spec->node, spec->key, victim, NULL);
-		if (r == 0 && is_aborting)
-			r = scsi_reset(lun_scsi(lun));
-		is_aborting |= r == -EINPROGRESS;
+		r = block_cut_end(spec, &device, lun, follows_failure, r);
+		follows_failure |= r == -EINPROGRESS;
 		/* Another path only helps if this one does not answer. */
 		if (r == 0 || r == -EBADE || r == -EINVAL)
 			break;

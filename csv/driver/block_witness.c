@@ -98,6 +98,14 @@ static int remove_rival(const struct volume_spec *spec, struct lun *lun, uint32_
 	return r < 0 ? r : -EAGAIN;
 }
 
+static int take_from_rival(const struct volume_spec *spec, const struct lun_device *device,
+			   struct lun *lun, uint32_t rival)
+{
+	bool follows_failure = block_cut_begin(spec, device);
+
+	return block_cut_end(spec, device, lun, follows_failure, remove_rival(spec, lun, rival));
+}
+
 /* After a crash, the records may name an older key than the LUN does: spec gets the newer one. */
 static int look_at_keys(struct volume_spec *spec, struct lun *lun, struct witness_sight *sight)
 {
@@ -151,7 +159,7 @@ static int run_race_steps(struct volume_spec spec, const struct lun_device *devi
 		if (race->step == WITNESS_REGISTER)
 			r = block_register(&spec, device, lun, &registered, why);
 		else if (race->step == WITNESS_TAKE)
-			r = remove_rival(&spec, lun, race->rival);
+			r = take_from_rival(&spec, device, lun, race->rival);
 		else if (race->step == WITNESS_CLAIM)
 			r = write_claim(&spec, lun, race->claim);
 		if (race->step == WITNESS_REGISTER && sight.is_reserved)

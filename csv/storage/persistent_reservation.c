@@ -297,10 +297,11 @@ static int find_keys(struct scsi *scsi, uint64_t key, uint64_t other, bool *ret_
  */
 static int pr_preempt_key(struct scsi *scsi, uint64_t key, uint64_t victim, bool *ret_no_abort)
 {
-	int r = pr_out(scsi, OUT_PREEMPT_AND_ABORT, key, victim, false);
+	struct scsi_sense sense = { 0 };
+	int r = pr_out_sensed(scsi, OUT_PREEMPT_AND_ABORT, key, victim, false, &sense);
 
 	/* The key may be gone while its writes are not, and no later question would show them. */
-	if (r == -ETIMEDOUT)
+	if (r == -ETIMEDOUT || r == -ENOTCONN || (r == -EIO && !sense.key))
 		return scsi_reset(scsi) < 0 ? -EINPROGRESS : 0;
 	if (r == -EOPNOTSUPP) {
 		*ret_no_abort = true;

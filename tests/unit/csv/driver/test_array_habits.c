@@ -61,7 +61,7 @@ static int open_path(const char *file, bool to_read, struct lun **ret)
 	return lun_open_scsi(fake_lun_open(scene.unit, scene.node * PATHS + path), ret);
 }
 
-static const struct lun_place place = { .root = scene.root, .open = open_path };
+static const struct lun_place place = { scene.root, scene.root, open_path };
 
 static void put(uint32_t path, const char *attribute, const char *text)
 {
@@ -247,6 +247,34 @@ static void test_path_fails_during_abort(void)
 	end();
 }
 
+static void fail_resets(uint32_t node, bool fail)
+{
+	for (uint32_t path = 0; path < PATHS; path++)
+		nexus_of(node, path)->no_reset = fail;
+}
+
+/* The next attempt is another process, and finds the key gone. */
+static void test_retry_resets(void)
+{
+	const uint64_t victim = reservation_key_make(CLUSTER, 2, 1);
+
+	for (int is_race = 0; is_race <= 1; is_race++) {
+		begin(&(struct array){ "no reset", { .abort_ms = ENDLESS_MS } });
+		make_volume();
+		begin_write(2);
+		for (int fails = 1; fails >= 0; fails--) {
+			fail_resets(1, fails);
+			CU_ASSERT_EQUAL(is_race ? race_of(1, WITNESS_MODE_TAKE) != WITNESS_WON
+						: block_cut(spec_of(1), victim, scene.why) < 0,
+					fails);
+		}
+		CU_ASSERT_PTR_NULL(scene.unit->held);
+		CU_ASSERT_EQUAL(block_cut(spec_of(1), victim, scene.why), 0);
+		CU_ASSERT_EQUAL(scene.unit->resets, 1);
+		end();
+	}
+}
+
 /* Without a reservation, or with an older key, such a path could write as well. */
 static void test_adapter_without_key(void)
 {
@@ -286,5 +314,6 @@ static void test_too_few_registrations(void)
 UNIT_MAIN("csv/driver/array_habits", { "approved and admitted", test_approved_and_admitted },
 	  { "cut", test_cut }, { "witness", test_witness },
 	  { "a path fails during an abort", test_path_fails_during_abort },
+	  { "the next attempt resets", test_retry_resets },
 	  { "an adapter without the key", test_adapter_without_key },
 	  { "too few registrations", test_too_few_registrations })
