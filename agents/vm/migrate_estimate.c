@@ -220,6 +220,20 @@ static void estimate_measure(virDomainPtr domain, bool closely, const atomic_boo
 	forecast(input, ret);
 }
 
+/* A move with local disks has no second try, so it is looked at as closely as for a plan. */
+static void choose_slowdown_with_disks(struct request *request, virDomainPtr domain,
+				       struct forecast_input input, struct migration *move)
+{
+	struct slowdown_forecast slowed;
+	struct forecast ahead;
+
+	input.bandwidth = input.bandwidth ?: (uint64_t)GUESS_MIB_S << 20;
+	estimate_measure(domain, true, &request->guest->cancel, &input, &ahead);
+	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG &&
+	    slowdown_foresee(&input, &ahead, move->slow_limit, &slowed))
+		move->slow_from = slowed.percent;
+}
+
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
 		   struct migration *move, struct outcome *ret)
 {
@@ -238,7 +252,9 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	if (!fits_tls_limit(ask, input.memory, ret))
 		return false;
 	move->method = copy_method_choose(&means, input.memory, &ahead);
-	if (!input.bandwidth)
+	if (ask->carry && move->slow_limit.percent)
+		choose_slowdown_with_disks(request, domain, input, move);
+	if (!input.bandwidth || move->slow_from)
 		return true;
 	/* The link's present speed is certain only if it is limited. */
 	sure = input.bandwidth == (uint64_t)ask->bandwidth_mib_s << 20;

@@ -897,9 +897,9 @@ static void say_slowed_in_vain(virDomainPtr domain, const struct watcher *w, str
 
 	if (w->aborted == ABORT_SLOW_TOO_LONG) {
 		snprintf(why, sizeof(why),
-			 "the migration did not finish within max_slowdown_time; raise the limit "
-			 "(clusterctl vm set %s max_slowdown_time=%um), or save and restore the VM "
-			 "(vm migrate --quick)",
+			 "the migration did not finish within max_slowdown_time, or the time that "
+			 "a drain's deadline leaves; raise the limit (clusterctl vm set %s "
+			 "max_slowdown_time=%um), or save and restore the VM (vm migrate --quick)",
 			 virDomainGetName(domain), w->move->slow_limit.ms / 30000 + 1);
 	} else {
 		say_endless(domain, w, ret);

@@ -283,7 +283,7 @@ static void end_unwatched_copy(struct vm_context *context)
 	struct local_vm *local = context->local;
 	uint64_t now_ms = context->core->now_ms;
 
-	if (context->vm->drop || !migration_methods_slowdown(context->core->state, context->vm))
+	if (context->vm->drop || feature_level(context->core->state) < FEATURE_SLOWDOWN)
 		return;
 	if (local->watched_generation != context->vm->generation) {
 		local->watched_generation = context->vm->generation;

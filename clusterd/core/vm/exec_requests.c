@@ -322,6 +322,18 @@ uint32_t exec_longest_pause_ms(const struct core *core, const Wire__Vm *vm)
 	return pause_ms;
 }
 
+/* No copy is cancelled when a drain's next stage begins, so a slowdown must be over before. */
+static void spare_deadline(const struct core *core, const Wire__Vm *vm, Wire__DomMigrate *migrate)
+{
+	const Wire__Node *owner = state_node(core->state, vm->owner);
+	uint64_t next_ms = 0;
+
+	if (owner)
+		drain_stage(owner, core->wall_ms, &next_ms);
+	if (next_ms && (next_ms - core->wall_ms) / 2 < migrate->max_slowdown_ms)
+		migrate->max_slowdown_ms = (uint32_t)((next_ms - core->wall_ms) / 2);
+}
+
 static uint32_t zeroing_ms(const Wire__Vm *vm)
 {
 	const Wire__Carry *carry = carry_under_way(vm);
@@ -370,6 +382,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	if (carry_under_way(vm))
 		migrate->carry = wire_dup(&carry_under_way(vm)->base);
 	migration_methods_allow(state, vm, node, migrate);
+	spare_deadline(core, vm, migrate);
 	return migrate;
 }
 

@@ -48,7 +48,8 @@ bool migration_methods_is_unwatched(const struct state *state, const Wire__Vm *v
 {
 	const Wire__Node *source = state_node(state, vm->from);
 
-	return source && !vm->by_postcopy && migration_methods_slowdown(state, vm) &&
+	/* The settings may have changed since the migration began, so they do not count. */
+	return source && !vm->by_postcopy && feature_level(state) >= FEATURE_SLOWDOWN &&
 	       (source->state == WIRE__NODE__STATE__DAEMON_DOWN ||
 		source->state == WIRE__NODE__STATE__LEFT);
 }

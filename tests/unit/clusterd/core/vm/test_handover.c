@@ -492,8 +492,9 @@ static void test_source_has_no_daemon(void)
 	for (int may_slow = 0; may_slow <= 1; may_slow++) {
 		struct world *world = copied_slowly();
 
-		world_raise_level(world, FEATURE_SLOWDOWN);
-		world_set_cluster(world, "migration.max_slowdown_percent", may_slow ? "90" : "0");
+		world_raise_level(world, FEATURE_SLOWDOWN - !may_slow);
+		/* That comes too late for a migration under way. */
+		world_set(world, "web1", "quick_if_needed", "yes");
 		world_kill_daemon(world, 1);
 		world_settle(world, 10000);
 		TRACE_EXPECT(world, "");
