@@ -51,6 +51,12 @@ def was_on_no_volume(look: UntidyLook, step: Step, _: str) -> bool:
     return not look.vm(step.vm) or look.is_servant(step.vm)
 
 
+def is_hosted(look: UntidyLook, step: Step, node: str, name: str) -> bool:
+    """The warning of a start is about the node on which it is tried, also if it fails there."""
+    was_tried = name == step.vm and re.search(rf"^ +(n\d, )*{node}[,:]", step.answer.text, re.M)
+    return bool(node_of(look, name) == node or was_tried or not step.vm and look.vm(name))
+
+
 REASONS: list[tuple[str, Callable[..., object]]] = [
     (OF_NODE + "is not up", is_down),
     (OF_NODE + r"(?:is drained|takes no VMs \(placement)", lambda look, step, node: node in look.cluster["drained"] or step.has(node)),
@@ -62,8 +68,7 @@ REASONS: list[tuple[str, Callable[..., object]]] = [
     (OF_NODE + r"has no bridge '(\w+)'", lacks_bridge),
     (OF_NODE + "is not among (?:its|the VM's) owners", is_no_owner),
     (OF_NODE + r"(?:does not host|does not have) (\w+) \(together", lambda look, _, node, name: node_of(look, name) != node),
-    (OF_NODE + r"(?:hosts|has) (\w+)(?: \(apart|, from which|, which uses the same)",
-     lambda look, step, node, name: node_of(look, name) == node or not step.vm and look.vm(name)),
+    (OF_NODE + r"(?:hosts|has) (\w+)(?: \(apart|, from which|, which uses the same)", is_hosted),
     (OF_NODE + r"lacks CPU features that the guest uses: ([\w ]+)", lambda look, _, node, names: set(names.split()) <= look.lacks[node]),
     (OF_NODE + r"(?:does not have enough free memory|has \d+ MiB free)", lambda *_: False),
     (r"is not responding on the source node (n\d)", lambda look, _, node: node in look.mute),
