@@ -243,8 +243,9 @@ static void add_readings(const struct node_log_query *query, struct buf *raw)
 		{ "ip", "route", "show", "table", "all" },
 		{ "lsblk", "--output", "KNAME,TYPE,SIZE,LOG-SEC,TRAN,VENDOR,MODEL,REV,WWN,STATE" },
 	};
+	static const char hardware[] = CLUSTERD_RUN_DIR "/" NODE_LOG_HARDWARE_FILE;
 	static const char *const patterns[] = {
-		CLUSTERD_RUN_DIR "/" NODE_LOG_HARDWARE_FILE,
+		hardware,
 		"/sys/devices/system/edac/mc/mc*/?e_count",
 		"/proc/net/bonding/*",
 		"/sys/class/net/*/speed",
