@@ -2,7 +2,7 @@
 #ifndef MIGRATE_SLOWDOWN_STALL_H
 #define MIGRATE_SLOWDOWN_STALL_H
 
-/* What the daemon needs to know of a slowdown (slowdown.h). */
+/* The upper limit and the stalls of a slowdown (slowdown.h), which the daemon needs, too. */
 
 #include <stdint.h>
 

@@ -158,7 +158,7 @@ static int do_tidy(const struct test_context *context)
 			    context->device->wwid, context->why);
 }
 
-/* What block_admit() demands of a registration. */
+/* The key must be listed, and be on each path, as block_admit() demands. */
 static int confirm_key(const struct test_context *context)
 {
 	const struct volume_spec spec = { .cluster = context->test->cluster, .key = context->key };

@@ -39,7 +39,7 @@ struct fake_write {
 	struct fake_write *next;
 };
 
-/* What real arrays do otherwise than the plain one; 0: as that. */
+/* The habits in which real arrays differ from the plain one; 0: no difference. */
 struct fake_habits {
 	uint32_t paths_of_key;	/* so many neighbouring nexuses share one registration */
 	uint32_t block;		/* in bytes */

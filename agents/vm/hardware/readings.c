@@ -174,7 +174,7 @@ static bool count_errors(const char *root, uint64_t hour, Wire__HardwareNotes *n
 	return true;
 }
 
-/* That collector of Linux takes most corrected errors before EDAC can count them. */
+/* The RAS_CEC collector of Linux takes most corrected errors before EDAC can count them. */
 static bool has_collector(const char *root)
 {
 	_cleanup_(freep) char *config = NULL, *options = mem_printf("%s/proc/cmdline", root);

@@ -493,7 +493,7 @@ static void test_source_has_no_daemon(void)
 		struct world *world = copied_slowly();
 
 		world_raise_level(world, FEATURE_SLOWDOWN - !may_slow);
-		/* That comes too late for a migration under way. */
+		/* A new fallback does not end the slowdown of a migration under way. */
 		world_set(world, "web1", "quick_if_needed", "yes");
 		world_kill_daemon(world, 1);
 		world_settle(world, 10000);
