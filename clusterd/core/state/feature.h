@@ -124,6 +124,7 @@ enum feature {
 	FEATURE_INCIDENT_PROOF = 4,	/* an incident names a proof that is no power-off */
 	FEATURE_HARDWARE_PARTS = 4,	/* nodes say which parts of their hardware they watch */
 	FEATURE_SLOWDOWN = 4,		/* a busy guest is slowed down so that it can migrate */
+	FEATURE_STOP_WINS = 4,		/* a VM that was just told to stay off is not given up */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

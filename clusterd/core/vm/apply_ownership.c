@@ -343,6 +343,10 @@ static const char *step_restore(struct apply *apply, Wire__Vm *vm, const Wire__V
 
 static const char *step_failed(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *step)
 {
+	/* The stop of a VM that is off changes neither its phase nor its generation. */
+	if (vm->phase == PHASE(OFF) && vm->wanted == WIRE__VM__WANTED__STOPPED &&
+	    apply_has(apply, FEATURE_STOP_WINS))
+		return MSG_VM_STALE;
 	apply_vm_move_to(apply, vm, VM_PHASE_FAILED);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__ERROR, vm, MSG_VM_GIVEN_UP, step->detail);
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__FAILED, step->detail);

@@ -696,6 +696,25 @@ static void test_remove_unmanaged(void)
 	fixture_free(fixture);
 }
 
+/* The leader has given a VM up, and the administrator's stop is applied first. */
+static void test_stop_before_giving_up(void)
+{
+	for (uint32_t level = FEATURE_STOP_WINS - 1; level <= FEATURE_STOP_WINS; level++) {
+		struct fixture *fixture = fixture_new();
+		bool wins = level == FEATURE_STOP_WINS;
+
+		set_level(fixture, level);
+		fixture_report_node(fixture, 2, 202, "second boot");
+		CU_ASSERT_EQUAL(fixture_vm(fixture)->phase, WIRE__VM__PHASE__OFF);
+		CU_ASSERT_EQUAL(fixture_want(fixture, WIRE__VM__WANTED__STOPPED, 0), 0);
+		CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__FAILED, 0),
+				wins ? STALE : 0);
+		CU_ASSERT_EQUAL(fixture_vm(fixture)->phase,
+				wins ? WIRE__VM__PHASE__OFF : WIRE__VM__PHASE__FAILED);
+		fixture_free(fixture);
+	}
+}
+
 static void add_many_starts(struct fixture *fixture, uint32_t level, uint64_t done)
 {
 	Wire__Operation op = WIRE__OPERATION__INIT;
@@ -810,6 +829,7 @@ UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "action_from_before", test_action_from_before },
 	  { "start_while_stopping", test_start_while_stopping },
 	  { "stop_of_a_start", test_stop_of_a_start },
+	  { "stop_before_giving_up", test_stop_before_giving_up },
 	  { "image_of_a_stopped", test_image_of_a_stopped },
 	  { "kept_outcomes", test_kept_outcomes }, { "kept_proof", test_kept_proof },
 	  { "remove_unmanaged", test_remove_unmanaged }, { "quick_pause", test_quick_pause })
