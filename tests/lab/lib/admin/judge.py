@@ -312,7 +312,10 @@ class Judge:
         """A command that moves or starts VMs breaks no rule of placement without saying so."""
         step = self.steps[0]
         if len(self.steps) == 1 and step.command in ("vm migrate", "vm start", "node drain", "node resume", "balance"):
-            for rule in self.after.broken_rules() - self.before.broken_rules():
+            # The manual says that a saved VM is restored on its node, wherever its group is.
+            at_home = {"together" for key, old in self.before.records.items() if old["phase"] == "saved" and old["together"]
+                       and self.after.records.get(key, {}).get("owner") == old["last_node"]}
+            for rule in self.after.broken_rules() - self.before.broken_rules() - at_home:
                 if rule not in step.answer.text:
                     step.wrong("unnamed", f"the rule {rule} is broken now, and the answer does not say so")
 
