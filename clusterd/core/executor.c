@@ -12,6 +12,7 @@
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/volume/volume.h"
 #include "messages/cluster.h"
 #include "migrate/phase.h"
 #include "wire/message.h"
@@ -160,6 +161,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 	if (news->live) {
 		wire_free(local->live);
 		local->live = wire_dup(&news->live->base);
+		volume_sort_state(core->state, local->live);
 		replace_string(&local->live_xml, news->live_xml);
 		wire_free(local->needs);
 		local->needs = news->needs ? wire_dup(&news->needs->base) : NULL;

@@ -144,6 +144,7 @@ struct local_vm {
 	char *live_xml;
 	char *agreed_xml;			/* live_xml when the record last agreed */
 	uint64_t agreed_generation;
+	uint64_t sorted_generation;		/* in which it has corrected the record's state */
 	uint64_t live_reported, live_epoch;	/* digest that was sent last, in which epoch */
 	uint64_t live_ms;			/* and when */
 	Wire__Needs *needs;			/* NULL: not known */

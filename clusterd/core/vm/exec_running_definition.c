@@ -70,6 +70,16 @@ static void note_agreement(struct local_vm *local, uint64_t generation)
 	local->agreed_xml = mem_strdup(local->live_xml);
 }
 
+/* Up to 0.2.0, an adoption made local files of the firmware's variables and the TPM on a volume. */
+static bool has_unsorted_state(const struct vm_context *context)
+{
+	const Wire__Vm *vm = context->vm;
+
+	return !vm->live && !vm->pending_restart &&
+	       context->local->sorted_generation != vm->generation &&
+	       vm->essence->n_local_state > context->local->live->n_local_state;
+}
+
 /* The definition that runs is not the one on record: say it for each change. */
 static void tell_definition(struct vm_context *context)
 {
@@ -92,7 +102,8 @@ static void tell_definition(struct vm_context *context)
 		if (local->live_reported != known->digest)
 			local->live_reported = 0;
 		note_agreement(local, vm->generation);
-		return;
+		if (!has_unsorted_state(context))
+			return;
 	}
 	/* A guest that has booted elsewhere has nothing new, and may lack a later edit's notes. */
 	if (!assumed && local->live->digest == known->digest && vm->booted_ms &&
@@ -100,6 +111,7 @@ static void tell_definition(struct vm_context *context)
 		note_agreement(local, vm->generation);
 	if (told_lately(context))
 		return;
+	local->sorted_generation = vm->generation;
 	local->live_ms = context->core->now_ms;
 	local->live_reported = local->live->digest;
 	local->live_epoch = context->core->standing.epoch;

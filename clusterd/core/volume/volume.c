@@ -147,6 +147,26 @@ bool volume_is_reached(const struct state *state, const Wire__Volume *volume, ui
 	return false;
 }
 
+void volume_sort_state(const struct state *state, Wire__Essence *essence)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < essence->n_local_state; i++) {
+		char *line = essence->local_state[i];
+		/* The line is a name without a slash, and then the path. */
+		const char *path = strchr(line, '/');
+
+		if (!path || !volume_of_path(state, path)) {
+			essence->local_state[kept++] = line;
+			continue;
+		}
+		essence->state = mem_resize(essence->state, essence->n_state + 1, sizeof(char *));
+		essence->state[essence->n_state++] = mem_strdup(path);
+		free(line);
+	}
+	essence->n_local_state = kept;
+}
+
 bool volume_has_part_of(const Wire__Volume *volume, const Wire__Essence *essence)
 {
 	for (size_t i = 0; i < essence->n_disks; i++)

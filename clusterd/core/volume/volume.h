@@ -75,6 +75,12 @@ bool volume_ends_take_over(const Wire__Volume *volume, uint32_t faults);
 bool volume_is_new_refusal(const Wire__Volume *volume, Wire__VolumeMember__Access access,
 			   uint32_t faults, const char *reason);
 
+/*
+ * An agent reads a definition without the cluster's volumes, so it takes the firmware's variables
+ * and the TPM for files of its node. This corrects the essence for those that are on a volume.
+ */
+void volume_sort_state(const struct state *state, Wire__Essence *essence);
+
 /* A disk, or another file that the VM writes: without its firmware variables it would boot anew. */
 bool volume_has_part_of(const Wire__Volume *volume, const Wire__Essence *essence);
 /* A device below one of its snapshots, or the file on top of that. */

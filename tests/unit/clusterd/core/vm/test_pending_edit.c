@@ -204,6 +204,62 @@ static void test_edit_of_medium(void)
 	world_free(world);
 }
 
+#define NVRAM "/clusterstorage/shared/nvram.raw"
+#define UEFI(devices)                                                                              \
+	"<domain type='qemu'><name>web</name><uuid>00000000-0000-4000-8000-000000000049</uuid>"    \
+	"<memory unit='MiB'>64</memory><os firmware='efi'><type arch='x86_64' machine='q35'>hvm"   \
+	"</type><nvram>" NVRAM "</nvram></os><devices>" devices "</devices></domain>"
+
+static void check_nvram_is_on_volume(struct world *world)
+{
+	const Wire__Essence *essence = world_vm(world, "web")->essence;
+
+	CU_ASSERT_EQUAL(essence->n_local_state, 0);
+	CU_ASSERT_FATAL(essence->n_state == 1);
+	CU_ASSERT_STRING_EQUAL(essence->state[0], NVRAM);
+}
+
+static void test_adopted_nvram(void)
+{
+	struct world *world = world_with_web(UEFI(DISK("vda")), 2);
+
+	runs_as(world, UEFI(DISK("vda") DISK("vdb")));
+	CU_ASSERT_EQUAL(world_vm(world, "web")->essence->n_disks, 2);
+	check_nvram_is_on_volume(world);
+	world_free(world);
+}
+
+/* The record is as an adoption by the last release has left it. */
+static void test_unsorted_nvram(void)
+{
+	struct world *world = world_new(3);
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__VmLive live = WIRE__VM_LIVE__INIT;
+	char why[DOMAIN_WHY_SIZE];
+
+	CU_ASSERT_STRING_EQUAL(request(world, "vm-add",
+				       json_pack("{s:s,s:[s]}", "xml", UEFI(DISK("vda")),
+						 "preferred_owners", "n2")), "");
+	world_settle(world, 1000);
+	live.vm = world_vm(world, "web")->id;
+	live.generation = world_vm(world, "web")->generation;
+	live.xml = mem_strdup(world_vm(world, "web")->xml);
+	live.adopt = true;
+	CU_ASSERT_FATAL(domain_essence_read(live.xml, strlen(live.xml), NULL, &live.live, why,
+					    sizeof(why)) == 0);
+	command.body_case = WIRE__COMMAND__BODY_VM_LIVE;
+	command.vm_live = &live;
+	CU_ASSERT_STRING_EQUAL(world_ask(world, 2, &command), "");
+	world_settle(world, 1000);
+	CU_ASSERT_EQUAL(world_vm(world, "web")->essence->n_local_state, 1);
+
+	runs_as(world, live.xml);
+	check_nvram_is_on_volume(world);
+	wire_free(live.live);
+	free(live.xml);
+	world_free(world);
+}
+
 #define NOTES(file)                                                                                \
 	"<metadata><m:emptied xmlns:m='" MEDIUM_NAMESPACE "'><drive target='hda' file='" file \
 	"'/></m:emptied><o:owed xmlns:o='" DOMAIN_OWED_NAMESPACE "' thaw='yes'/></metadata>"
@@ -324,5 +380,6 @@ static void test_saved_disks(void)
 UNIT_MAIN("clusterd/core/vm/pending_edit", { "restart", test_restart },
 	  { "snapshot", test_snapshot }, { "media", test_media },
 	  { "edit of a medium", test_edit_of_medium }, { "save limit", test_save_limit },
+	  { "adopted NVRAM", test_adopted_nvram }, { "unsorted NVRAM", test_unsorted_nvram },
 	  { "adopted notes", test_adopted_notes }, { "discard", test_discard },
 	  { "saved disks", test_saved_disks })
