@@ -412,10 +412,23 @@ static const char *bus_for_target(const struct hardware *hardware, const char *t
 											: "scsi";
 }
 
+/* As in the VMs that the cluster makes: there is one I/O thread, and all virtio disks use it. */
+static bool disks_share_iothread(const struct hardware *hardware)
+{
+	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
+	     at = dom_next(at, "disk"))
+		if (dom_attr_is(dom_child(at, "target"), "bus", "virtio") &&
+		    !dom_attr_is(dom_child(at, "driver"), "iothread", "1"))
+			return false;
+	return strcmp(dom_text(dom_child(hardware->root, "iothreads")), "1") == 0 &&
+	       !dom_child(hardware->root, "iothreadids");
+}
+
 void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *disk)
 {
 	const char *bus = disk->bus ? disk->bus : bus_for_target(hardware, disk->target);
 	bool block = disk->is_device || strncmp(disk->path, "/dev/", 5) == 0;
+	bool has_iothread = strcmp(bus, "virtio") == 0 && disks_share_iothread(hardware);
 	xmlNode *device = edit_insert_device(hardware, "disk"), *part;
 
 	dom_set_attr(device, "type", block ? "block" : "file");
@@ -436,6 +449,8 @@ void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *dis
 		dom_set_attr(part, "io", "native");
 	if (disk->room == HARDWARE_ROOM_THIN)
 		dom_set_attr(part, "discard", "unmap");
+	if (has_iothread)
+		dom_set_attr(part, "iothread", "1");
 }
 
 static bool take_from_pool(xmlNode *disk, const char *from, const char *to)

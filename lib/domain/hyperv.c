@@ -18,6 +18,7 @@ const char *hyperv_features(bool kvm)
 		     "      <runtime state='on'/>\n"
 		     "      <synic state='on'/>\n"
 		     "      <stimer state='on'/>\n"
+		     "      <ipi state='on'/>\n"
 		     "    </hyperv>\n"
 		   : "";
 }

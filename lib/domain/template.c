@@ -1,4 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The QEMU command line of such a VM was compared with the one that qemu-server of Proxmox VE 9
+ * makes. Both have paravirtual spinlocks, free page reporting, direct I/O, a tablet, VGA, and no
+ * suspend to memory. They differ as follows:
+ *
+ * | Proxmox VE                 | here                                                          |
+ * |----------------------------|---------------------------------------------------------------|
+ * | a fixed CPU model, enforce | The cluster chooses the model, and libvirt checks the result. |
+ * | i440fx                     | q35 has PCI Express, which UEFI and passed devices expect.    |
+ * | virtio-scsi, and an I/O    | virtio-blk has the shorter path. One I/O thread keeps all     |
+ * | thread only on request     | disks away from QEMU's main loop, which also runs migrations. |
+ * | aio=io_uring               | QEMU's threads work on every storage; disks whose space is    |
+ * |                            | reserved get io='native' (edit.c).                            |
+ * | detect-zeroes=unmap        | It scans each write. A guest gives space back by discard.     |
+ * | rx_queue_size=1024         | Nothing was measured that would justify the larger ring.      |
+ * | hpet=off for Linux         | Linux uses kvm-clock and the timer of its APIC in any case.   |
+ * | vmgenid for all guests     | Only Windows gets one, whose domain controllers depend on it. |
+ * | no suspend to disk         | A guest that hibernates powers off, which harms no migration. |
+ * | -no-shutdown, boot menu    | libvirt follows the guest's end, and a menu delays failovers. |
+ * | cores in one socket        | Only Windows limits its sockets. Single cores can be added    |
+ * |                            | while the guest runs.                                         |
+ * | hv_reset                   | QEMU's manual says that Windows does not reboot that way.     |
+ * | hv_evmcs for Windows 11    | It serves only Hyper-V inside the guest, and only on Intel.   |
+ */
 #include "domain/template.h"
 
 #include <assert.h>
@@ -86,6 +110,7 @@ static void put_machine(const struct vm_template *spec, struct buf *out)
 	/* virt-v2v reads it, too, and takes every unit for this one. */
 	buf_printf(out, "  <memory unit='KiB'>%" PRIu64 "</memory>\n", spec->memory_mib * 1024);
 	buf_printf(out, "  <vcpu>%" PRIu32 "</vcpu>\n", spec->vcpus);
+	buf_append_str(out, "  <iothreads>1</iothreads>\n");
 	buf_printf(out, "  <os%s>\n", spec->nvram ? " firmware='efi'" : "");
 	buf_printf(out, "    <type arch='x86_64' machine='%s'>hvm</type>\n",
 		   spec->machine ? spec->machine : "q35");
@@ -111,6 +136,8 @@ static void put_machine(const struct vm_template *spec, struct buf *out)
 			    "    <apic/>\n");
 	if (spec->windows)
 		buf_append_str(out, hyperv_features(spec->kvm));
+	else if (spec->kvm) /* A vCPU then sleeps, instead of spinning for one that is preempted. */
+		buf_append_str(out, "    <pvspinlock state='on'/>\n");
 	if (spec->secure)
 		buf_append_str(out, "    <smm state='on'/>\n");
 	if (spec->vcpus > HARDWARE_PLAIN_VCPUS)
@@ -137,8 +164,9 @@ static void put_disk(const struct vm_template *spec, size_t disk, struct buf *ou
 
 	template_target(spec, disk, target);
 	buf_append_str(out, "    <disk type='file' device='disk'>\n");
-	buf_printf(out, "      <driver name='qemu' type='%s' cache='none'%s/>\n",
-		   spec->disks[disk].format, spec->discard ? " discard='unmap'" : "");
+	buf_printf(out, "      <driver name='qemu' type='%s' cache='none'%s%s/>\n",
+		   spec->disks[disk].format, spec->discard ? " discard='unmap'" : "",
+		   letter_of(spec, disk) == 'v' ? " iothread='1'" : "");
 	xml_put_escaped(out, "      <source file='", spec->disks[disk].path, "'/>\n");
 	buf_printf(out, "      <target dev='%s' bus='%s'/>\n", target,
 		   template_disk_bus(spec, disk));
@@ -222,7 +250,9 @@ static void put_controllers(const struct vm_template *spec, struct buf *out)
 {
 	for (size_t i = 0; i < spec->disks_n; i++)
 		if (strcmp(template_disk_bus(spec, i), "scsi") == 0) {
-			buf_append_str(out, "    <controller type='scsi' model='virtio-scsi'/>\n");
+			buf_append_str(out, "    <controller type='scsi' model='virtio-scsi'>\n"
+					    "      <driver iothread='1'/>\n"
+					    "    </controller>\n");
 			return;
 		}
 }
@@ -241,6 +271,8 @@ void template_write(const struct vm_template *spec, struct buf *out)
 		buf_append_str(out, "    <iommu model='intel'>\n"
 				    "      <driver intremap='on' eim='on'/>\n"
 				    "    </iommu>\n");
+	/* Memory that the guest has freed returns to the node, and is not migrated or saved. */
+	buf_append_str(out, "    <memballoon model='virtio' freePageReporting='on'/>\n");
 	/* A serial console for vm console; a screen, and a pointer that finds its place on it. */
 	buf_append_str(out, "    <serial type='pty'/>\n"
 			    "    <input type='tablet' bus='usb'/>\n"

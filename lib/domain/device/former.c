@@ -109,6 +109,8 @@ static void return_to_bus(struct hardware *hardware, const struct hardware *form
 	const xmlNode *address = dom_child(old, "address"), *controller;
 	char family[COLLECT_FAMILY_SIZE];
 
+	if (strcmp(bus_of(old), "virtio") != 0)
+		dom_drop_attr(dom_child(disk, "driver"), "iothread");
 	/* A q35 machine has no IDE, and would not start. */
 	if (strcmp(bus_of(old), "ide") == 0 &&
 	    strcmp(machine_family(hardware, family), "q35") == 0) {

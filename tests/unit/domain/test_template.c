@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "domain/definition.h"
+#include "domain/edit.h"
 #include "domain/import.h"
 #include "tests/unit/unit.h"
 
@@ -154,6 +155,66 @@ static void test_many_vcpus(void)
 	}
 }
 
+static size_t count_in(const struct buf *xml, const char *part)
+{
+	size_t n = 0;
+
+	for (const char *at = buf_str(xml); (at = strstr(at, part)); at++)
+		n++;
+	return n;
+}
+
+static void test_speed_defaults(void)
+{
+	struct vm_template fresh = { .name = "web1", .memory_mib = 64, .vcpus = 2, .kvm = true,
+				     .virtio = true, .disks = disks, .disks_n = 2,
+				     .buses = { "virtio", "sata" } };
+	_cleanup_(buf_free) struct buf kvm = { 0 }, emulated = { 0 }, windows = { 0 };
+
+	domain_free(read_back(&fresh, &kvm));
+	CU_ASSERT_EQUAL(count_in(&kvm, "<pvspinlock state='on'/>"), 1);
+	CU_ASSERT_EQUAL(count_in(&kvm, "<iothreads>1<"), 1);
+	CU_ASSERT_EQUAL(count_in(&kvm, "iothread='1'"), 1);
+	CU_ASSERT_EQUAL(count_in(&kvm, "freePageReporting='on'"), 1);
+	fresh.windows = true;
+	fresh.buses[1] = "scsi";
+	domain_free(read_back(&fresh, &windows));
+	CU_ASSERT_EQUAL(count_in(&windows, "<ipi state='on'/>"), 1);
+	CU_ASSERT_EQUAL(count_in(&windows, "pvspinlock"), 0);
+	CU_ASSERT_EQUAL(count_in(&windows, "iothread='1'"), 2);
+	fresh.kvm = fresh.windows = false;
+	domain_free(read_back(&fresh, &emulated));
+	CU_ASSERT_EQUAL(count_in(&emulated, "pvspinlock"), 0);
+}
+
+static size_t iothreads_with_disk(const char *xml, const char *target)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(buf_free) struct buf edited = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	CU_ASSERT_EQUAL_FATAL(domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)), 0);
+	domain_edit_add_disk(hardware, &(struct edit_disk){ .path = "/v/new", .format = "raw",
+							    .target = target });
+	domain_edit_write(hardware, &edited);
+	return count_in(&edited, "iothread=");
+}
+
+static void test_later_disks(void)
+{
+	struct vm_template fresh = { .name = "web1", .memory_mib = 64, .vcpus = 1, .virtio = true };
+	_cleanup_(buf_free) struct buf xml = { 0 };
+
+	template_write(&fresh, &xml);
+	CU_ASSERT_EQUAL(iothreads_with_disk(buf_str(&xml), "vda"), 1);
+	CU_ASSERT_EQUAL(iothreads_with_disk(buf_str(&xml), "sda"), 0);
+	CU_ASSERT_EQUAL(iothreads_with_disk("<domain><devices/></domain>", "vda"), 0);
+	CU_ASSERT_EQUAL(iothreads_with_disk("<domain><iothreads>1</iothreads><devices><disk>"
+					    "<target dev='vda' bus='virtio'/></disk></devices>"
+					    "</domain>", "vdb"), 0);
+}
+
 UNIT_MAIN("domain/template", { "plain", test_plain }, { "virtio", test_virtio },
 	  { "windows", test_windows }, { "cable", test_cable },
-	  { "many vcpus", test_many_vcpus })
+	  { "many vcpus", test_many_vcpus },
+	  { "speed_defaults", test_speed_defaults }, { "later_disks", test_later_disks })
