@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "file/file.h"
-#include "process/run.h"
+#include "process/systemctl.h"
 
 #define TLS_PORT "16514"
 
@@ -83,18 +83,6 @@ static int reload(virAdmServerPtr server, const json_t *addresses)
 	return virAdmServerUpdateTlsFiles(server, 0);
 }
 
-static bool systemctl(const char *verb, const char *daemon, const char *ending)
-{
-	_cleanup_(run_result_free) struct run_result result = { 0 };
-	_cleanup_(argv_free) struct argv words = { 0 };
-
-	argv_add_all(&words, "/usr/bin/env", "PATH=/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin",
-		     "systemctl", verb, NULL);
-	argv_addf(&words, "%s%s", daemon, ending);
-	return run_program(&(struct run){ .argv = &words }, NULL, 0, SYSTEMCTL_MS, &result) == 0 &&
-	       result.exited && result.status == 0;
-}
-
 /* libvirt does not start with a certificate that has expired, or that does not fit its key. */
 static void start_failed_units(void)
 {
@@ -102,11 +90,11 @@ static void start_failed_units(void)
 	static const char *const endings[] = { "-tls.socket", ".service" };
 
 	for (size_t d = 0; d < ARRAY_SIZE(daemons); d++) {
-		if (!systemctl("is-failed", daemons[d], ".service"))
+		if (!systemctl_run("is-failed", daemons[d], ".service", SYSTEMCTL_MS))
 			continue;
-		systemctl("reset-failed", daemons[d], "*");
+		systemctl_run("reset-failed", daemons[d], "*", SYSTEMCTL_MS);
 		for (size_t i = 0; i < ARRAY_SIZE(endings); i++)
-			systemctl("start", daemons[d], endings[i]);
+			systemctl_run("start", daemons[d], endings[i], SYSTEMCTL_MS);
 	}
 }
 

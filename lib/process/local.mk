@@ -25,7 +25,9 @@ noinst_LIBRARIES += %D%/libprocess.a
 	%D%/spare_space.h \
 	%D%/tcp_probe.c \
 	%D%/tcp_probe.h \
-	%D%/run.h
+	%D%/run.h \
+	%D%/systemctl.c \
+	%D%/systemctl.h
 
 EXTRA_DIST += %D%/README.md
 
