@@ -74,6 +74,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/vm/carry/disk_copy.c \
 	%D%/vm/carry/disk_copy.h \
 	%D%/vm/carry/request.c \
+	%D%/vm/cpu_restart.c \
+	%D%/vm/cpu_restart.h \
 	%D%/vm/cpu_xml.c \
 	%D%/vm/cpu_xml.h \
 	%D%/vm/device/drives.c \
@@ -257,7 +259,7 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-volume
 pkglibexec_PROGRAMS += %D%/clusterd-libvirt-repair
 %C%_clusterd_libvirt_repair_SOURCES = %D%/repair/main.c
 %C%_clusterd_libvirt_repair_LDADD = migrate/libvirt/libmigratelibvirt.a lib/process/libprocess.a \
-	lib/file/libfile.a \
+	lib/domain/libdomain.a lib/file/libfile.a \
 	lib/base/libbase.a $(JANSSON_LIBS) $(LIBXML_LIBS) -lpthread
 
 pkglibexec_PROGRAMS += %D%/clusterd-dlm-fence

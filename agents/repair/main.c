@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "migrate/libvirt/status_file.h"
 #include "migrate/libvirt/status_repair.h"
 
 int main(int argc, char **argv)
@@ -16,7 +17,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "usage: clusterd-libvirt-repair (run by systemd)\n");
 		return 2;
 	}
-	r = status_repair("/run/libvirt/qemu");
+	r = status_repair(STATUS_DIR);
 	if (r == -EBUSY)
 		fprintf(stderr, "clusterd-libvirt-repair: nothing was repaired, because "
 			"libvirtd is running: use systemctl restart libvirtd\n");

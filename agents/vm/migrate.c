@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agents/common/addresses.h"
+#include "agents/vm/cpu_restart.h"
 #include "agents/vm/device/drives.h"
 #include "agents/vm/image_files.h"
 #include "agents/vm/qemu_version.h"
@@ -596,7 +597,7 @@ static void do_postcopy(struct request *request, struct libvirt_connection *link
 	migrate_request_finish(request, link, &outcome);
 }
 
-void vm_do_migrate(struct request *request, struct libvirt_connection *link)
+static void do_precopy(struct request *request, struct libvirt_connection *link)
 {
 	bool begun, outlasted = false;
 	struct outcome outcome;
@@ -604,10 +605,6 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	virConnectPtr conn;
 	int r;
 
-	if (request->body->migrate->postcopy) {
-		do_postcopy(request, link);
-		return;
-	}
 	guest_state = look_how_it_stands(request, link);
 	conn = connect_if_active(request, link, guest_state);
 	if (!conn)
@@ -632,6 +629,23 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	if (begun && outcome.code != OUTCOME_OK)
 		note_failed(request, link, guest_state.paused);
 	migrate_request_finish(request, link, &outcome);
+}
+
+void vm_do_migrate(struct request *request, struct libvirt_connection *link)
+{
+	const Wire__DomMigrate *ask = request->body->migrate;
+	struct agent *agent = request->agent;
+	struct outcome outcome;
+
+	if (!cpu_restart_before_leaving(request, link, ask->topology, &outcome)) {
+		migrate_request_finish(request, link, &outcome);
+		return;
+	}
+	if (ask->postcopy)
+		do_postcopy(request, link);
+	else
+		do_precopy(request, link);
+	cpu_restart_allow(agent);
 }
 
 /* ---------------------------------------------------------------- hand-over */
@@ -966,7 +980,7 @@ static bool may_save_there(struct request *request, struct outcome *ret)
 	return false;
 }
 
-void vm_do_save(struct request *request, struct libvirt_connection *link)
+static void do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
 	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths, false };
@@ -1005,6 +1019,15 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 	if (live && (outcome.code == OUTCOME_FAILED || outcome.code == OUTCOME_CANCELLED))
 		note_failed(request, link, false);
 	migrate_request_finish(request, link, &outcome);
+}
+
+void vm_do_save(struct request *request, struct libvirt_connection *link)
+{
+	struct agent *agent = request->agent;
+
+	cpu_restart_before_leaving(request, link, NULL, NULL);
+	do_save(request, link);
+	cpu_restart_allow(agent);
 }
 
 /* No source has checked the disks of a guest that was saved for a stop of the cluster. */
@@ -1047,7 +1070,10 @@ void vm_do_restore(struct request *request, struct libvirt_connection *link)
 	if (guest_making(request->agent, request->guest) < 0) {
 		outcome_set(&outcome, OUTCOME_FAILED, "libvirt did not report the VM's state");
 	} else {
-		saved_memory_restore(conn, request->guest->uuid, ask->path, xml, &outcome);
+		struct topology_target target = cpu_restart_target(ask->topology);
+
+		saved_memory_restore(conn, request->guest->uuid, ask->path, xml,
+				     ask->topology ? &target : NULL, &outcome);
 		guest_made(request->agent, request->guest);
 	}
 	migrate_request_finish(request, link, &outcome);

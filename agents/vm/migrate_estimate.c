@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/vm/cpu_restart.h"
 #include "agents/vm/host_memory.h"
 #include "agents/vm/qemu_version.h"
 #include "agents/vm/vm.h"
@@ -338,6 +339,10 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 			   "has sent %d GiB, because the destination's clusterd is older than "
 			   "0.2.0",
 			   TLS_POLICY_LIMIT_GIB);
+	if (cpu_restart_is_needed(domain, ask->topology))
+		buf_printf(text, "; libvirtd on the VM's node is restarted first, because the "
+			   "destination's QEMU reports the CPU differently (all guests keep "
+			   "running)");
 	if (!input.dirtied_n)
 		buf_printf(text, "; the rate at which the guest changes its memory could not be "
 			   "measured");

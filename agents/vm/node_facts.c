@@ -17,6 +17,7 @@
 #include "agents/common/addresses.h"
 #include "agents/vm/bridge_uplink.h"
 #include "agents/vm/capabilities.h"
+#include "agents/vm/cpu_restart.h"
 #include "agents/vm/device/tap_vlan.h"
 #include "agents/vm/file_check.h"
 #include "agents/vm/hardware/watch.h"
@@ -578,6 +579,13 @@ static bool is_able(struct agent *agent, char why[VM_WHY_SIZE])
 	return connected && stuck < POOL_STUCK_MAX;
 }
 
+/* libvirtd may start later than the agent, and a restart that the agent wants is no failure. */
+static bool is_expected_locked(struct agent *agent)
+{
+	return (!agent->facts->able_known && clock_ms() < agent->facts->born_ms + PATIENCE_MS) ||
+	       cpu_restart_is_under_way(agent);
+}
+
 /* A gathering that began before the last reported one is out of date. */
 static void node_facts_send_locked(struct agent *agent, Wire__NodeFacts *facts, uint64_t n,
 				   bool whole)
@@ -592,8 +600,7 @@ static void node_facts_send_locked(struct agent *agent, Wire__NodeFacts *facts, 
 	if (!facts->agent_ok)
 		vm_set_text(&facts->agent_reason, why);
 	pthread_mutex_lock(&agent->lock);
-	if (n < agent->facts->told_n || (!facts->agent_ok && !agent->facts->able_known &&
-					 clock_ms() < agent->facts->born_ms + PATIENCE_MS)) {
+	if (n < agent->facts->told_n || (!facts->agent_ok && is_expected_locked(agent))) {
 		pthread_mutex_unlock(&agent->lock);
 		return;
 	}

@@ -11,8 +11,7 @@
 #include <unistd.h>
 
 #include "agents/vm/vm.h"
-
-#define STATUS_DIR "/run/libvirt/qemu"
+#include "migrate/libvirt/status_file.h"
 
 /* If libvirt sends no events, the file is the only sign that an absent guest arrives. */
 static bool may_own_file(const struct agent *agent, const struct guest *guest, const char *name,

@@ -6,9 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agents/vm/cpu_restart.h"
 #include "agents/vm/vm.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "process/clock.h"
 #include "wire/limits.h"
 #include "wire/message.h"
 
@@ -46,6 +48,8 @@ int agent_connect(struct agent *agent, struct libvirt_connection *link, virConne
 {
 	bool connected;
 
+	while (cpu_restart_is_under_way(agent))
+		clock_sleep(20);
 	pthread_mutex_lock(&agent->lock);
 	connected = agent->connected;
 	snprintf(why, VM_WHY_SIZE, "%s", agent->why);

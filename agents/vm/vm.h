@@ -212,6 +212,11 @@ struct agent {
 	atomic_bool looks_for_own_disks;
 	atomic_uint probes; /* trouble/unresponsive.c */
 	struct vm_sweep *sweep;
+	struct {
+		unsigned leaving; /* migrations and saves; under lock */
+		bool is_claimed;  /* one of them restarts libvirtd; under lock */
+		_Atomic uint64_t back_by_ms;
+	} cpu_restart;
 };
 
 /* ---- vm.c */

@@ -93,6 +93,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/lifecycle.h \
 	%D%/way_back.c \
 	%D%/way_back.h \
+	%D%/topology_features.c \
+	%D%/topology_features.h \
 	%D%/trial.c \
 	%D%/trial.h \
 	%D%/pinned_cpus.c \
@@ -147,6 +149,7 @@ EXTRA_DIST += \
 
 unit_tests += \
 	tests/unit/domain/test_boot_medium \
+	tests/unit/domain/test_topology_features \
 	tests/unit/domain/test_trial \
 	tests/unit/domain/test_fixed_ports \
 	tests/unit/domain/test_screen \

@@ -62,6 +62,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/result.h \
 	%D%/same_disk.c \
 	%D%/same_disk.h \
+	%D%/saved_cpu.c \
+	%D%/saved_cpu.h \
 	%D%/saved_memory.c \
 	%D%/saved_memory.h \
 	%D%/source_stopped.c \
@@ -70,6 +72,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/stable_name.h \
 	%D%/stale_arrival.c \
 	%D%/stale_arrival.h \
+	%D%/status_cpu.c \
+	%D%/status_cpu.h \
 	%D%/status_file.c \
 	%D%/status_file.h \
 	%D%/status_jobs.c \
@@ -100,6 +104,8 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_handover \
 	tests/unit/migrate/libvirt/test_saved_memory \
 	tests/unit/migrate/libvirt/test_stable_name \
+	tests/unit/migrate/libvirt/test_channel_speed \
+	tests/unit/migrate/libvirt/test_saved_cpu \
 	tests/unit/migrate/libvirt/test_status_repair \
 	tests/unit/migrate/libvirt/test_final_status \
 	tests/unit/migrate/libvirt/test_departure \

@@ -20,6 +20,7 @@
 #include "migrate/libvirt/migrate.h"
 #include "migrate/libvirt/late_write.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/saved_cpu.h"
 #include "process/clock.h"
 
 /* As libvirt writes it when all is written (qemu_saveimage.h); before, it is LibvirtQemudPart. */
@@ -549,7 +550,7 @@ static bool was_restored(virConnectPtr conn, const char *uuid)
 }
 
 void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path, const char *xml,
-			  struct outcome *ret)
+			  const struct topology_target *target, struct outcome *ret)
 {
 	char consumed[PATH_SIZE];
 	const char *from;
@@ -571,6 +572,11 @@ void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path
 	if (r == -ENOENT) {
 		if (choose_image(path, consumed, &from, ret) < 0)
 			return;
+		/* Whether the guest can do without the change is for libvirt to say. */
+		r = target ? saved_cpu_fit(from, *target) : 0;
+		if (r < 0)
+			fprintf(stderr, "agent kind=vm saved-cpu-unchanged uuid=%s reason=\"%s\"\n",
+				uuid, strerror(-r));
 		if (memory_restore(conn, from, xml) < 0) {
 			say_not_restored(conn, from, ret);
 			end_remains(conn, uuid);

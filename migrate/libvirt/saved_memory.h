@@ -16,6 +16,7 @@
 
 #include <libvirt/libvirt.h>
 
+#include "domain/topology_features.h"
 #include "migrate/libvirt/live_save.h"
 #include "migrate/libvirt/result.h"
 
@@ -36,10 +37,11 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
  * Restores from path, or from path.consumed, with its virtual CPUs stopped. OK: it is here, paused,
  * and the image is path.consumed; also when all that was done before. FAILED: the image is as it
  * was, and the guest not here, or what is here was not restored and has not run. xml: in place
- * of the definition in the image; NULL: that one.
+ * of the definition in the image; NULL: that one. target: this node, which the image's CPU is made
+ * to fit (saved_cpu.h); NULL: it stays as it is.
  */
 void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path, const char *xml,
-			  struct outcome *ret);
+			  const struct topology_target *target, struct outcome *ret);
 
 /*
  * For the memory of a snapshot, which libvirt writes by another call; all 0 or -errno. The

@@ -7,8 +7,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
-
-#define STATUS_DIR "/run/libvirt/qemu"
+#include "migrate/libvirt/status_file.h"
 
 enum { HEAD_SIZE = 64 * 1024 }; /* state and job come before the definition */
 

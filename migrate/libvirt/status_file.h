@@ -9,6 +9,8 @@
 
 #include "base/cleanup.h"
 
+#define STATUS_DIR "/run/libvirt/qemu"
+
 DEFINE_CLEANUP(xmlXPathObject *, xmlXPathFreeObject);
 
 struct status_file {

@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "domain/metadata.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/status_cpu.h"
 #include "migrate/libvirt/status_jobs.h"
 #include "process/clock.h"
 
@@ -126,7 +127,7 @@ static int repair_jobs(const struct status_file *status, uint64_t until_ms)
 
 /* ---------------------------------------------------------------- all files */
 
-static int repair_file(const char *path, uint64_t until_ms)
+static int repair_file(const char *path, const struct status_cpu_order *order, uint64_t until_ms)
 {
 	_cleanup_(xmlFreeDocp) xmlDoc *doc =
 		xmlReadFile(path, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
@@ -134,6 +135,7 @@ static int repair_file(const char *path, uint64_t until_ms)
 		doc ? xmlXPathNewContext(doc) : NULL;
 	struct status_file status = { path, doc, context };
 	_cleanup_(freep) char *uuid = NULL;
+	int r = 0;
 
 	if (!context)
 		return -EBADMSG;
@@ -146,7 +148,10 @@ static int repair_file(const char *path, uint64_t until_ms)
 	if (status_file_holds(&status, NULL,
 			      "@pid='0' and @state='paused' and @reason='starting up'"))
 		return remove_unstarted(&status);
-	return repair_jobs(&status, until_ms);
+	if (status_cpu_fit(&status, order) && (r = status_file_replace(&status)) == 0)
+		status_file_log(&status, "changed",
+				"another QEMU reports ht and cmp_legacy differently");
+	return repair_jobs(&status, until_ms) ?: r;
 }
 
 int status_repair(const char *dir)
@@ -154,6 +159,7 @@ int status_repair(const char *dir)
 	_cleanup_(freep) char *daemon = mem_printf("%s/driver.pid", dir);
 	_cleanup_(closedirp) DIR *files = opendir(dir);
 	uint64_t until_ms = clock_ms() + MONITORS_MS;
+	struct status_cpu_order order;
 	const struct dirent *entry;
 	int error = 0;
 
@@ -161,10 +167,11 @@ int status_repair(const char *dir)
 		return errno == ENOENT ? 0 : -errno;
 	if (is_locked(daemon))
 		return -EBUSY;
+	order = status_cpu_order_take(dir);
 	while ((entry = readdir(files))) {
 		_cleanup_(freep) char *path = mem_printf("%s/%s", dir, entry->d_name);
 		const char *end = strrchr(entry->d_name, '.');
-		int r = end && strcmp(end, ".xml") == 0 ? repair_file(path, until_ms) : 0;
+		int r = end && strcmp(end, ".xml") == 0 ? repair_file(path, &order, until_ms) : 0;
 
 		if (r < 0)
 			status_file_log(&(struct status_file){ path }, "left-alone", strerror(-r));

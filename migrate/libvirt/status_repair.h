@@ -9,6 +9,8 @@
  * - The file may name other images than the guest is on after such a job (status_jobs.h).
  * - A start or an arrival that has no process yet is never recovered (stale_arrival.h).
  *
+ * It also carries out an order to change the CPUs of guests (status_cpu.h).
+ *
  * Only guests of the cluster are repaired, and a file stays as it is in case of any doubt.
  */
 #ifndef MIGRATE_LIBVIRT_STATUS_REPAIR_H

@@ -885,7 +885,7 @@ void saved_memory_save(virConnectPtr conn, const char *uuid, const char *path,
 }
 
 void saved_memory_restore(virConnectPtr conn, const char *uuid, const char *path, const char *xml,
-			  struct outcome *ret)
+			  const struct topology_target *target, struct outcome *ret)
 {
 	must_be_asked(WIRE__AGENT_REQUEST__BODY_RESTORE, uuid);
 	make(uuid);

@@ -175,13 +175,18 @@ static char *machines_of_all(const struct state *state, const Wire__Vm *vm, cons
 	return all;
 }
 
+static bool has_own_qemu(const Wire__Vm *vm, const Wire__NodeFacts *facts)
+{
+	return vm->essence && vm->essence->emulator[0] &&
+	       strcmp(vm->essence->emulator, facts->emulator) != 0;
+}
+
 /* NULL: what its definition names is fine. One with a QEMU of its own has that one's types. */
 static char *machine_given(const struct state *state, const Wire__Vm *vm, const Wire__Node *node)
 {
 	_cleanup_(freep) char *all = NULL, *own = NULL, *common = NULL;
 
-	if (!vm->essence || !node->facts ||
-	    (vm->essence->emulator[0] && strcmp(vm->essence->emulator, node->facts->emulator) != 0))
+	if (!vm->essence || !node->facts || has_own_qemu(vm, node->facts))
 		return NULL;
 	own = machine_newest(node->facts->machines, vm->essence->machine);
 	all = machines_of_all(state, vm, node->facts->machines);
@@ -250,12 +255,10 @@ static const char *lacks_machine(const Wire__Vm *vm, const char *machine, const 
 				 char *room, size_t size)
 {
 	const Wire__NodeFacts *facts = node->facts;
-	const char *emulator = vm->essence ? vm->essence->emulator : "";
 
 	/* A VM with a QEMU of its own has that one's machine types. */
 	if (!machine[0] || !facts || !facts->machines[0] ||
-	    cpu_set_has(facts->machines, machine) ||
-	    (emulator[0] && strcmp(emulator, facts->emulator) != 0))
+	    cpu_set_has(facts->machines, machine) || has_own_qemu(vm, facts))
 		return NULL;
 	snprintf(room, size, MSG_VM_NODE_LACKS_MACHINE, machine, facts->qemu_version);
 	return room;
@@ -356,8 +359,12 @@ static char *missing_features(const struct state *state, const Wire__Vm *vm,
 	_cleanup_(freep) char *told = cpu_set_minus(needs->cpu_features, unlisted ?: "");
 	_cleanup_(freep) char *missing = cpu_set_minus(told, facts->cpu_features);
 	bool emulates = facts->kvm && feature_level(state) >= FEATURE_EMULATED;
+	_cleanup_(freep) char *lacking =
+		cpu_set_minus(missing, emulates ? cpu_emulated(needs->cpu_vendor) : "");
 
-	return cpu_set_minus(missing, emulates ? cpu_emulated(needs->cpu_vendor) : "");
+	/* These are left to the destination (cpu_topology_target()). */
+	return cpu_set_minus(lacking,
+			     feature_level(state) >= FEATURE_TOPOLOGY ? "cmp_legacy ht" : "");
 }
 
 enum { FEATURES_MAX = 600 }; /* bytes of them in a sentence */
@@ -392,4 +399,24 @@ const char *cpu_move_blocked(const struct state *state, const Wire__Vm *vm, cons
 				  ? lacks_cpu(state, vm, &needs, node->facts, room, size) : NULL;
 
 	return why ? why : lacks_machine(vm, needs.machine, node, room, size);
+}
+
+/* QEMU 10 reports them. libvirt 11.10 learned to ignore ht, and 12.9 is known to ignore both. */
+Wire__TopologyTarget *cpu_topology_target(const Wire__Vm *vm, const Wire__Node *node)
+{
+	const Wire__NodeFacts *facts = node ? node->facts : NULL;
+	Wire__TopologyTarget *target;
+
+	if (!facts || !cpu_is_known(node) || !facts->qemu_version[0] || has_own_qemu(vm, facts) ||
+	    strverscmp(facts->libvirt_version, "12.9") >= 0)
+		return NULL;
+	target = wire_new(&wire__topology_target__descriptor);
+	target->reports = strverscmp(facts->qemu_version, "10") >= 0;
+	/* What a node can emulate is not known if it has KVM. */
+	target->offers_legacy = is_told_of(node, vm)
+					? cpu_set_has(facts->cpu_features, "cmp_legacy")
+					: target->reports;
+	target->is_intel = strcmp(facts->cpu_vendor, "Intel") == 0;
+	wire_set(&target->emulator, facts->emulator);
+	return target;
 }

@@ -73,4 +73,10 @@ const char *cpu_tied(const Wire__Vm *vm, char *room, size_t size);
 const char *cpu_move_blocked(const struct state *state, const Wire__Vm *vm, const Wire__Node *node,
 			     char *room, size_t size);
 
+/*
+ * How the node reports the features that follow from a guest's topology, for wire_free(). NULL:
+ * that is not known, or its libvirt does not compare them.
+ */
+Wire__TopologyTarget *cpu_topology_target(const Wire__Vm *vm, const Wire__Node *node);
+
 #endif

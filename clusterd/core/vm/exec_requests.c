@@ -367,6 +367,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->host = mem_strdup(*migrate->network && to ? to->address : "");
 	migrate->tls = state_setting_number(state, SET_MIGRATION_TLS);
 	migrate->to_older = to && feature_known_by(to) < FEATURE_THIRD;
+	migrate->topology = cpu_topology_target(vm, to);
 	migrate->start_ms = start_limit_ms(state, vm_in_force(vm)) + zeroing_ms(vm);
 	migrate->bandwidth_mib_s =
 		(uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S);
@@ -516,6 +517,7 @@ void exec_ask_restore(struct vm_context *context)
 	request->body_case = WIRE__AGENT_REQUEST__BODY_RESTORE;
 	request->restore = wire_new(&wire__dom_restore__descriptor);
 	wire_set(&request->restore->path, context->vm->image);
+	request->restore->topology = cpu_topology_target(context->vm, core_self(context->core));
 	request->restore->files = exec_snapshot_files(context->core->state, context->vm);
 	if (context->vm->reverted)
 		wire_set(&request->restore->xml, context->vm->xml);

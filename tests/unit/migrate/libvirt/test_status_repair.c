@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "domain/metadata.h"
 #include "migrate/libvirt/qemu_process.h"
+#include "migrate/libvirt/status_cpu.h"
 #include "process/clock.h"
 #include "tests/unit/fake_root.h"
 #include "tests/unit/unit.h"
@@ -138,5 +139,36 @@ static void test_unstarted(void)
 	CU_ASSERT_EQUAL(status_repair(root), 0);
 }
 
+static void put_cores(const char *mark, const char *emulator)
+{
+	snprintf(written, sizeof(written),
+		 "<domstatus state='running' pid='1'><cpu check='partial'/><domain type='kvm'>"
+		 "<uuid>" UUID "</uuid><metadata>%s</metadata><cpu check='full'><model>EPYC</model>"
+		 "<topology cores='2'/></cpu><devices><emulator>%s</emulator></devices></domain>"
+		 "</domstatus>", mark, emulator);
+	fake_root_put(root, "a.xml", written);
+}
+
+static void test_cpu_order(void)
+{
+	const struct topology_target target = { .reports = true, .is_intel = true };
+
+	fake_root_make(root);
+	put_cores("", "/bin/a qemu");
+	CU_ASSERT_EQUAL(status_cpu_order_leave(root, target, "/bin/a qemu"), 0);
+	CU_ASSERT_STRING_EQUAL(repair(0), written);
+	put_cores(MARK, "/bin/other");
+	CU_ASSERT_EQUAL(status_cpu_order_leave(root, target, "/bin/a qemu"), 0);
+	CU_ASSERT_STRING_EQUAL(repair(0), written);
+	/* An order serves one start of libvirtd. */
+	put_cores(MARK, "/bin/a qemu");
+	CU_ASSERT_STRING_EQUAL(repair(0), written);
+	CU_ASSERT_EQUAL(status_cpu_order_leave(root, target, "/bin/a qemu"), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(repair(0), "<feature policy=\"require\" name=\"ht\"/>"));
+	CU_ASSERT(!strstr(left, "cmp_legacy") && !strstr(left, "partial"));
+	fake_root_remove(root);
+}
+
 UNIT_MAIN("migrate/libvirt/status_repair", { "mirrors", test_mirrors },
-	  { "unstarted", test_unstarted })
+	  { "unstarted", test_unstarted },
+	  { "cpu_order", test_cpu_order })
