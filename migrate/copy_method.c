@@ -4,23 +4,30 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "migrate/migration_forecast.h"
+
 enum {
-	CHANNEL_MBIT = 5000, /* what one thread is trusted to encrypt and send */
+	CHANNEL_MBIT = 5000, /* for nodes that have not measured it */
 	CHANNELS_MAX = 8,
-	LARGE_MIB = 1024, /* less is there in two seconds over one channel */
+	LARGE_MIB = 1024, /* less is there in a few seconds over one channel */
 };
 
-static uint32_t channels_for(const struct copy_means *means, uint64_t memory)
+uint32_t copy_method_channels(const struct copy_means *means)
 {
 	uint64_t mbit = means->link_mbit, limit_mbit = (uint64_t)means->limit_mib_s * 8;
+	uint64_t each = means->channel_mbit ?: CHANNEL_MBIT, needed;
 
 	if (means->channels)
 		return means->channels;
-	if (memory >> 20 < LARGE_MIB)
-		return 1;
 	if (limit_mbit && limit_mbit < mbit)
 		mbit = limit_mbit;
-	return mbit / CHANNEL_MBIT < CHANNELS_MAX ? (uint32_t)(mbit / CHANNEL_MBIT) : CHANNELS_MAX;
+	needed = (mbit + each - 1) / each;
+	return needed < CHANNELS_MAX ? (uint32_t)(needed ?: 1) : CHANNELS_MAX;
+}
+
+static uint32_t channels_for(const struct copy_means *means, uint64_t memory)
+{
+	return means->channels || memory >> 20 >= LARGE_MIB ? copy_method_channels(means) : 1;
 }
 
 /*

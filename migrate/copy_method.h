@@ -13,7 +13,7 @@
 
 #include <stdint.h>
 
-#include "migrate/migration_forecast.h"
+struct forecast;
 
 /*
  * Unless it is set, multifd needs this version of QEMU on both sides. Before 9.0 a channel that
@@ -32,8 +32,11 @@ struct copy_means {
 	uint32_t link_mbit;	/* 0: not known */
 	uint32_t limit_mib_s;	/* 0: none */
 	uint64_t cache_max;	/* bytes */
+	uint32_t channel_mbit;	/* what one channel carries, as measured; 0: not known */
 };
 
+/* How many channels a large guest gets: as many as fill the link. */
+uint32_t copy_method_channels(const struct copy_means *means);
 /* For the first try with a guest that uses so many bytes. */
 struct copy_method copy_method_choose(const struct copy_means *means, uint64_t memory,
 				      const struct forecast *ahead);

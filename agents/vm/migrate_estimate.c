@@ -20,7 +20,7 @@
 #include "wire/limits.h"
 
 enum {
-	GUESS_MIB_S = 110, /* of a link over which nothing was moved yet: 1 GbE */
+	GUESS_MIB_S = 110, /* of a link of which nothing is known: 1 GbE */
 	HOLES_MIB_S = 4096, /* of a disk without data, as measured with QEMU 7.2 */
 	LONG_MS = 10000, /* a copy that takes so long is worth a look ahead of 1 s */
 	VERY_LONG_MS = 50000, /* and one of 5 s */
@@ -173,6 +173,7 @@ struct copy_means vm_copy_means(const Wire__DomMigrate *ask, const char *uuid)
 		.link_mbit = ask->link_mbit && is_fit_for_multifd(uuid) ? ask->link_mbit : 0,
 		.limit_mib_s = ask->bandwidth_mib_s,
 		.cache_max = ask->cache_mib < spare >> 20 ? ask->cache_mib << 20 : spare,
+		.channel_mbit = ask->channel_mbit,
 	};
 }
 
@@ -189,6 +190,12 @@ static struct forecast_input input_of(const Wire__DomMigrate *ask, virDomainPtr 
 		.total_ms = ask->max_total_ms,
 		.switch_ms = ask->switch_ms,
 	};
+}
+
+/* For a link over which nothing was moved yet. */
+static uint64_t guess_speed(const Wire__DomMigrate *ask)
+{
+	return ask->expected_speed ?: (uint64_t)GUESS_MIB_S << 20;
 }
 
 /* It is refused at once if its first pass alone would reach that limit. */
@@ -228,7 +235,7 @@ static void choose_slowdown_with_disks(struct request *request, virDomainPtr dom
 	struct slowdown_forecast slowed;
 	struct forecast ahead;
 
-	input.bandwidth = input.bandwidth ?: (uint64_t)GUESS_MIB_S << 20;
+	input.bandwidth = input.bandwidth ?: guess_speed(request->body->migrate);
 	estimate_measure(domain, true, &request->guest->cancel, &input, &ahead);
 	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG &&
 	    slowdown_foresee(&input, &ahead, move->slow_limit, &slowed))
@@ -316,7 +323,7 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 	struct forecast ahead;
 
 	if (guessed)
-		input.bandwidth = (uint64_t)GUESS_MIB_S << 20;
+		input.bandwidth = guess_speed(ask);
 	estimate_measure(domain, true, &request->answered, &input, &ahead);
 	is_hopeless = ahead.verdict != FORECAST_GOOD && ahead.verdict != FORECAST_LONGER_PAUSE;
 	if (ask->carry)

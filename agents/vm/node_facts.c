@@ -26,6 +26,7 @@
 #include "agents/vm/write_probe.h"
 #include "base/mem.h"
 #include "domain/volume_path.h"
+#include "migrate/libvirt/channel_speed.h"
 #include "migrate/libvirt/qemu_process.h"
 #include "process/clock.h"
 #include "wire/limits.h"
@@ -162,6 +163,24 @@ static bool is_without_libvirt(void)
 	return true;
 }
 
+/* They are measured once, because each change of the facts is written to the cluster's log. */
+static uint32_t channel_mbit, tls_channel_mbit;
+
+static void measure_channels(void)
+{
+	channel_mbit = channel_speed_measure(false);
+	tls_channel_mbit = channel_speed_measure(true);
+}
+
+static void gather_channels(Wire__NodeFacts *facts)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, measure_channels);
+	facts->channel_mbit = channel_mbit;
+	facts->tls_channel_mbit = tls_channel_mbit;
+}
+
 /* key: of the daemon; NULL: it needs none. */
 static void gather_kernel(const char *key, Wire__NodeFacts *facts)
 {
@@ -170,6 +189,7 @@ static void gather_kernel(const char *key, Wire__NodeFacts *facts)
 	host_memory_gather("", facts);
 	gather_bridges(facts);
 	gather_uplinks(facts);
+	gather_channels(facts);
 	addresses_list(&facts->addresses, &facts->n_addresses);
 	facts->no_libvirt = is_without_libvirt();
 	facts->no_key = key && access(key, F_OK) < 0;

@@ -41,6 +41,13 @@ int clock_until(uint64_t moment_ms)
 	return moment_ms - now_ms > INT_MAX ? INT_MAX : (int)(moment_ms - now_ms);
 }
 
+uint64_t clock_thread_ns(void)
+{
+	struct timespec used = read_clock(CLOCK_THREAD_CPUTIME_ID);
+
+	return (uint64_t)used.tv_sec * 1000000000 + (uint64_t)used.tv_nsec;
+}
+
 struct timespec clock_deadline(uint64_t wait_ms)
 {
 	struct timespec end = read_clock(CLOCK_MONOTONIC);

@@ -17,6 +17,9 @@
 uint64_t clock_ms(void);
 uint64_t clock_us(void);
 
+/* The CPU time that the calling thread has used. */
+uint64_t clock_thread_ns(void);
+
 /* The date, since 1970. It can be changed at any time, back as well. */
 uint64_t clock_wall_ms(void);
 

@@ -11,6 +11,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/arrival.h \
 	%D%/block_inactive.c \
 	%D%/block_inactive.h \
+	%D%/channel_speed.c \
+	%D%/channel_speed.h \
 	%D%/connection.c \
 	%D%/connection.h \
 	%D%/copy_sockets.c \

@@ -281,6 +281,20 @@ static json_t *view_node_hardware(const struct view *view)
 	return parts;
 }
 
+static json_t *view_node_link_mbit(const struct view *view)
+{
+	const Wire__Node *node = view->record;
+
+	return json_integer(network_mbit(view->source->state, (uint32_t)node->id));
+}
+
+static json_t *view_node_channels_mbit(const struct view *view)
+{
+	uint32_t id = (uint32_t)((const Wire__Node *)view->record)->id;
+
+	return json_integer((json_int_t)network_channels_mbit(view->source->state, id, id));
+}
+
 static json_t *view_node_degraded(const struct view *view)
 {
 	return json_boolean(node_is_degraded(view->record, NULL));
@@ -312,6 +326,8 @@ static const struct view_field facts_fields[] = {
 	{ "written_volumes", TEXTS, "the volumes with `on_loss=fence` to which it has written" },
 	{ "hardware", OBJECTS, "its failing parts, also ignored ones", .of = &hardware_table },
 	{ "hardware_parts", OBJECTS, "which of its parts it watches", .of = &watch_table },
+	{ "channel_mbit", NUMBER, "the measured speed of one channel of a migration; 0: unknown" },
+	{ "tls_channel_mbit", NUMBER, "the same for an encrypted channel" },
 	{ "bridges", TEXTS, "its bridges" },
 	{ "bridge_mtus", NUMBERS, "the MTU that each of `bridges` supports; 0: unknown" },
 	{ "vlan_bridges", TEXTS, "the bridges that filter VLANs" },
@@ -532,6 +548,11 @@ static const struct view_field node_fields[] = {
 	  view_node_degraded },
 	{ "hardware", OBJECTS, "the state of each part, as far as the node has reported it",
 	  view_node_hardware, &part_table },
+	{ "link_mbit", NUMBER, "the speed of its interface for migrations; 0: unknown",
+	  view_node_link_mbit },
+	{ "channels_mbit", NUMBER,
+	  "what its CPUs can send for one migration to a node like itself; 0: unknown",
+	  view_node_channels_mbit },
 	{ "ignore_hardware", TEXTS, "the parts whose faults do not degrade it" },
 	{ "certificates", OBJECTS, "when its certificates expire", .of = &view_expiry },
 	{ "stranded", OBJECT, "its power-off for a lost volume (`on_loss=fence`); `null`: none",

@@ -199,6 +199,8 @@ static const struct feature_field fields[] = {
 	{ &wire__node_facts__descriptor, 600, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 601, FEATURE_VOLUME_MARKS },
 	{ &wire__node_facts__descriptor, 660, FEATURE_HARDWARE_PARTS },
+	{ &wire__node_facts__descriptor, 661, FEATURE_CHANNEL_SPEED },
+	{ &wire__node_facts__descriptor, 662, FEATURE_CHANNEL_SPEED },
 	{ &wire__vm__descriptor, 660, FEATURE_SLOWDOWN },
 	{ &wire__vm__descriptor, 661, FEATURE_SLOWDOWN },
 	{ &wire__progress__descriptor, 660, FEATURE_SLOWDOWN },

@@ -47,6 +47,7 @@ static Wire__NodeFacts *copy_hardware_facts(const Wire__NodeFacts *facts)
 	Wire__NodeFacts *copy = wire_dup(&facts->base);
 
 	copy->agent_ok = copy->no_libvirt = false;
+	copy->channel_mbit = copy->tls_channel_mbit = 0;
 	wire_set(&copy->agent_reason, "");
 	for (size_t i = 0; i < copy->n_addresses; i++)
 		wire_free(copy->addresses[i]);

@@ -10,16 +10,6 @@
 #include "clusterd/core/vm/migration_network.h"
 #include "migrate/copy_method.h"
 
-static uint32_t mbit_for_multifd(const struct state *state, uint32_t id)
-{
-	const Wire__Node *node = state_node(state, id);
-
-	if (!node || !node->facts ||
-	    strtoull(node->facts->qemu_version, NULL, 10) < COPY_METHOD_MULTIFD_QEMU)
-		return 0;
-	return network_mbit(state, id);
-}
-
 static uint64_t xbzrle_cache_mib(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__Node *source = state_node(state, vm->owner);
@@ -57,15 +47,17 @@ bool migration_methods_is_unwatched(const struct state *state, const Wire__Vm *v
 void migration_methods_allow(const struct state *state, const Wire__Vm *vm, uint32_t to,
 			     Wire__DomMigrate *migrate)
 {
-	uint32_t here = mbit_for_multifd(state, vm->owner), there = mbit_for_multifd(state, to);
+	struct copy_means means = network_means(state, vm->owner, to);
 
+	migrate->expected_speed = network_forecast(state, vm->owner, to);
 	/* Below their feature level nobody could switch them off. */
 	if (feature_level(state) < FEATURE_COPY_METHODS)
 		return;
-	migrate->channels = (uint32_t)state_setting_number(state, SET_MIGRATION_CHANNELS);
+	migrate->channels = means.channels;
+	migrate->channel_mbit = means.channel_mbit;
 	/* A try in vain would cost a whole copy of the disks. */
 	if (!migrate->carry) {
-		migrate->link_mbit = here < there ? here : there;
+		migrate->link_mbit = means.link_mbit;
 		migrate->cache_mib = xbzrle_cache_mib(state, vm);
 	}
 	migrate->may_postcopy = vm->postcopy_if_needed && !migrate->carry;

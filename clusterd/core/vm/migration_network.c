@@ -2,6 +2,7 @@
 #include "clusterd/core/vm/migration_network.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/cleanup.h"
 #include "base/text.h"
@@ -11,10 +12,16 @@
 #include "migrate/phase.h"
 
 enum {
+	MBIT_PER_MIB_S = 10, /* with the headers of packets and pages */
 	SWITCHES = 5,
 	/* An idle guest's copy is ready within that time of its pause. More is the guest's own. */
 	READY_MS = 200,
 	SWITCH_MAX_MS = 10000, /* a longer one has waited for a service that had failed */
+};
+
+struct network_capacity {
+	uint32_t link_mbit, channel_mbit; /* 0: not known */
+	bool has_multifd;
 };
 
 /* The node's address for migrations; NULL: it has reported none. */
@@ -66,17 +73,73 @@ uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to)
 	return 0;
 }
 
+static struct network_capacity capacity_of_node(const struct state *state, uint32_t id)
+{
+	const Wire__Node *node = state_node(state, id);
+	const Wire__NodeFacts *facts = node ? node->facts : NULL;
+
+	if (!facts)
+		return (struct network_capacity){ 0 };
+	return (struct network_capacity){
+		.link_mbit = network_mbit(state, id),
+		.channel_mbit = state_setting_number(state, SET_MIGRATION_TLS)
+					? facts->tls_channel_mbit : facts->channel_mbit,
+		.has_multifd = strtoull(facts->qemu_version, NULL, 10) >= COPY_METHOD_MULTIFD_QEMU,
+	};
+}
+
+/* An end of which that is not known may be the slower one. */
+static struct network_capacity capacity_between(const struct state *state, uint32_t from,
+						uint32_t to)
+{
+	struct network_capacity a = capacity_of_node(state, from), b = capacity_of_node(state, to);
+
+	return (struct network_capacity){
+		.link_mbit = a.link_mbit < b.link_mbit ? a.link_mbit : b.link_mbit,
+		.channel_mbit = a.channel_mbit < b.channel_mbit ? a.channel_mbit : b.channel_mbit,
+		.has_multifd = a.has_multifd && b.has_multifd,
+	};
+}
+
+struct copy_means network_means(const struct state *state, uint32_t from, uint32_t to)
+{
+	struct network_capacity capacity = capacity_between(state, from, to);
+
+	return (struct copy_means){
+		.channels = (uint32_t)state_setting_number(state, SET_MIGRATION_CHANNELS),
+		.link_mbit = capacity.has_multifd ? capacity.link_mbit : 0,
+		.limit_mib_s = (uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S),
+		.channel_mbit = capacity.channel_mbit,
+	};
+}
+
+uint64_t network_channels_mbit(const struct state *state, uint32_t from, uint32_t to)
+{
+	struct copy_means means = network_means(state, from, to);
+
+	return (uint64_t)copy_method_channels(&means) * means.channel_mbit;
+}
+
+/* What the link and the channels allow; 0: one of them is not known. */
+static uint64_t expected_speed(const struct state *state, uint32_t from, uint32_t to)
+{
+	uint64_t link = capacity_between(state, from, to).link_mbit / MBIT_PER_MIB_S << 20;
+	uint64_t channels = network_channels_mbit(state, from, to) * 1000 * 1000 / 8;
+
+	return link < channels ? link : channels;
+}
+
 uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to)
 {
 	uint64_t limit = state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S) << 20;
-	uint64_t speed = network_speed(state, from, to);
+	uint64_t speed = network_speed(state, from, to) ?: expected_speed(state, from, to);
 
 	return limit && (!speed || limit < speed) ? limit : speed;
 }
 
 uint64_t network_estimate_mib_s(const struct state *state, uint32_t from, uint32_t to)
 {
-	enum { UNKNOWN_MIB_S = 100, MBIT_PER_MIB_S = 10 };
+	enum { UNKNOWN_MIB_S = 100 };
 	uint64_t mib_s = network_forecast(state, from, to) >> 20;
 	const uint32_t ends[] = { from, to };
 

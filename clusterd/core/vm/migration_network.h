@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "clusterd/core/state/state.h"
+#include "migrate/copy_method.h"
 
 /* A node's address for migrations; NULL: it has no address in that network. */
 const char *network_address(const struct state *state, uint32_t node);
@@ -22,7 +23,14 @@ uint32_t network_mbit(const struct state *state, uint32_t node);
 bool network_is_fast(const struct state *state, uint32_t node);
 /* How fast memory went from one to the other lately, in bytes a second; 0: not known. */
 uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to);
-/* How fast it will go, as far as is known: no faster than migration.bandwidth_mib_s. */
+/* What decides the number of channels between the two. link_mbit is 0 if either lacks multifd. */
+struct copy_means network_means(const struct state *state, uint32_t from, uint32_t to);
+/* What the channels of a large guest can carry together, whatever the link does; 0: not known. */
+uint64_t network_channels_mbit(const struct state *state, uint32_t from, uint32_t to);
+/*
+ * How fast it will go: as it went lately, else as the link and the channels allow, and no faster
+ * than migration.bandwidth_mib_s. 0: not known.
+ */
 uint64_t network_forecast(const struct state *state, uint32_t from, uint32_t to);
 /* The same in MiB/s for planning, never 0: without a measurement, it goes by the interfaces. */
 uint64_t network_estimate_mib_s(const struct state *state, uint32_t from, uint32_t to);

@@ -2,6 +2,7 @@
 /* Tests the choice between plain pre-copy, multifd and XBZRLE. */
 #include "migrate/copy_method.h"
 
+#include "migrate/migration_forecast.h"
 #include "tests/unit/unit.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -19,6 +20,11 @@ static void test_choice(void)
 		{ { 0, 100000, 0, 0 }, 8192, 0, "multifd over 8 channels" },
 		{ { 0, 100000, 0, 0 }, 512, 0, "pre-copy" },
 		{ { 0, 100000, 500, 0 }, 8192, 0, "pre-copy" },
+		{ { 0, 10000, 0, 0, 2000 }, 8192, 0, "multifd over 5 channels" },
+		{ { 0, 10000, 0, 0, 3100 }, 8192, 0, "multifd over 4 channels" },
+		{ { 0, 10000, 500, 0, 3100 }, 8192, 0, "multifd over 2 channels" },
+		{ { 0, 10000, 0, 0, 11000 }, 8192, 0, "pre-copy" },
+		{ { 0, 1000, 0, 0, 3100 }, 8192, 0, "pre-copy" },
 		{ { 1, 100000, 0, 0 }, 8192, 0, "pre-copy" },
 		{ { 3, 0, 0, 0 }, 4, 0, "multifd over 3 channels" },
 		{ { 0, 1000, 0, 3000 * MIB }, 8192, 2048, "XBZRLE with a cache of 2048 MiB" },

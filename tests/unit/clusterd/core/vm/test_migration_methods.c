@@ -26,6 +26,7 @@ static void put_node(struct state *state, uint32_t id, const char *qemu, Wire__D
 	facts.addresses = &addresses;
 	facts.n_addresses = 1;
 	facts.qemu_version = (char *)qemu;
+	facts.tls_channel_mbit = id == 1 ? 3200 : 4000;
 	node.id = id;
 	node.facts = &facts;
 	node.drain = drain;
@@ -64,6 +65,15 @@ static void test_multifd(void)
 	CU_ASSERT_EQUAL(allowed("10.0.2", "7.2.19", NULL, NULL).link_mbit, 0);
 	CU_ASSERT_EQUAL(allowed("10.0.2", "", NULL, NULL).link_mbit, 0);
 	CU_ASSERT_EQUAL(allowed("10.0.2", "10.0.2", &carry, NULL).link_mbit, 0);
+}
+
+/* The slower node counts, and one channel does not fill the link. */
+static void test_expected_speed(void)
+{
+	CU_ASSERT_EQUAL(allowed("10.0.2", "10.0.2", NULL, NULL).channel_mbit, 3200);
+	CU_ASSERT_EQUAL(allowed("10.0.2", "10.0.2", NULL, NULL).expected_speed,
+			UINT64_C(2500) << 20);
+	CU_ASSERT_EQUAL(allowed("10.0.2", "7.2.19", NULL, NULL).expected_speed, 400000000);
 }
 
 static void test_xbzrle(void)
@@ -161,6 +171,7 @@ static void test_switchover(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/migration_methods", { "multifd", test_multifd },
+	  { "expected speed", test_expected_speed },
 	  { "xbzrle", test_xbzrle }, { "slowdown", test_slowdown },
 	  { "live save", test_live_save },
 	  { "switchover", test_switchover })
