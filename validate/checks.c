@@ -730,6 +730,17 @@ const struct check checks[] = {
 		.of_hosts = true,
 	},
 	{
+		.id = "network.encryption",
+		.title = "encryption keeps up with the migration network",
+		.why = "Otherwise migrations are slower than the link allows, and busy guests are "
+		       "slowed down more.",
+		.remedy = "With QEMU 10 (Debian 13) on both nodes, a large VM gets up to 8 "
+			  "channels, or as many as migration.channels says. Otherwise accept the "
+			  "speed, and set migration.bandwidth_mib_s to no more than that.",
+		.judge = judge_trouble, .finding = "encryption", .level = CHECK_WARN,
+		.of_hosts = true,
+	},
+	{
 		.id = "network.names",
 		.title = "the nodes' names resolve to their addresses",
 		.why = "Otherwise anyone who connects to a node by name reaches the wrong machine.",

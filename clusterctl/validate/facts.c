@@ -213,6 +213,24 @@ static void add_hardware(const json_t *node, struct findings *findings)
 	}
 }
 
+static void add_encryption(const json_t *node, const json_t *settings, struct findings *findings)
+{
+	json_int_t link = field_number(node, "link_mbit");
+	json_int_t cpus = field_number(node, "channels_mbit");
+	const json_t *bandwidth = record_of(settings, "name", "migration.bandwidth_mib_s");
+	json_int_t limit = 8 * strtoll(field_text(bandwidth, "value"), NULL, 10);
+
+	if (!link || !cpus ||
+	    !field_is(record_of(settings, "name", "migration.tls"), "value", "yes"))
+		return;
+	if (cpus >= link || (limit && cpus >= limit))
+		findings_add(findings, "encryption", "", "yes");
+	else
+		findings_add(findings, "encryption", "",
+			     "encryption limits a migration to about %lld Mbit/s, on a link of "
+			     "%lld Mbit/s", (long long)cpus, (long long)link);
+}
+
 /* When the last test succeeded or failed; nothing if there was no test. */
 static void add_tried(struct findings *findings, const char *name, const char *of,
 		      json_int_t good_ms, json_int_t failed_ms)
@@ -383,6 +401,7 @@ static void add_node_facts(const struct facts_sources *sources, const json_t *no
 	add_facts(json_object_get(node, "facts"), &ret->findings);
 	add_watchdog(node, sources->settings, &ret->findings);
 	add_hardware(node, &ret->findings);
+	add_encryption(node, sources->settings, &ret->findings);
 	add_tried(&ret->findings, "reset", "", field_number(node, "reset_ms"),
 		  field_number(node, "unreset_ms"));
 	add_cpu(record_of(sources->cpu, "name", name), &ret->findings);
