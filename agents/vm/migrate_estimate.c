@@ -17,6 +17,7 @@
 #include "migrate/libvirt/qemu_process.h"
 #include "migrate/libvirt/tls_limit.h"
 #include "migrate/tls_policy.h"
+#include "process/clock.h"
 #include "wire/limits.h"
 
 enum {
@@ -24,6 +25,9 @@ enum {
 	HOLES_MIB_S = 4096, /* of a disk without data, as measured with QEMU 7.2 */
 	LONG_MS = 10000, /* a copy that takes so long is worth a look ahead of 1 s */
 	VERY_LONG_MS = 50000, /* and one of 5 s */
+	BUSY_LONG_MS = 2000, /* the same for a busy guest, whose first try may be in vain */
+	GLANCE_MS = 40,
+	BUSY_PERCENT = 25, /* of one CPU */
 };
 
 /* ---------------------------------------------------------------- in words */
@@ -242,6 +246,43 @@ static void choose_slowdown_with_disks(struct request *request, virDomainPtr dom
 		move->slow_from = slowed.percent;
 }
 
+static bool is_busy(const char *uuid)
+{
+	const uint64_t busy_ns = UINT64_C(1000000) * GLANCE_MS * BUSY_PERCENT / 100;
+	struct qemu_process_vcpus before, after;
+	pid_t pid;
+
+	if (qemu_process_find(uuid, &pid) < 0 || qemu_process_vcpus_read(pid, &before) < 0)
+		return false;
+	clock_sleep(GLANCE_MS);
+	return qemu_process_vcpus_read(pid, &after) == 0 &&
+	       after.total_ns + after.waited_ns >= before.total_ns + before.waited_ns + busy_ns;
+}
+
+/*
+ * Whether only a slowdown helps a guest whose pause is forecast as too long. One sample overrates a
+ * guest that keeps changing the same few pages, unless even these are too many.
+ */
+static bool needs_slowdown(struct request *request, virDomainPtr domain,
+			   const struct copy_means *means, struct forecast_input *input,
+			   struct forecast *ahead)
+{
+	uint64_t first = input->dirtied[0].bytes;
+	uint64_t first_ms = input->blackout_ms > 1000 ? input->blackout_ms : 1000;
+
+	if (ahead->verdict != FORECAST_PAUSE_TOO_LONG || !input->dirtied_n)
+		return false;
+	if (input->dirtied_n == 1 &&
+	    (first <= input->bandwidth / 1000 * first_ms || copy_method_cache(means, first))) {
+		dirty_rate_sample(domain, 4, &request->guest->cancel, input);
+		if (input->dirtied_n == 1)
+			return false;
+		forecast(input, ahead);
+	}
+	return ahead->verdict == FORECAST_PAUSE_TOO_LONG &&
+	       !copy_method_cache(means, ahead->working_set);
+}
+
 bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast *ret_ahead,
 		   struct migration *move, struct outcome *ret)
 {
@@ -252,7 +293,7 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	struct slowdown_forecast slowed;
 	struct forecast ahead = { 0 };
 	uint64_t copy_ms;
-	bool sure;
+	bool sure, slows;
 
 	if (connection_domain(conn, request->guest->uuid, &domain) < 0)
 		return true;
@@ -268,19 +309,18 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 	sure = input.bandwidth == (uint64_t)ask->bandwidth_mib_s << 20;
 	copy_ms = input.memory / (input.bandwidth / 1000 + 1);
 	/* A short move shows the dirty rate by itself: a sample must cost little of its time. */
-	if (copy_ms < LONG_MS)
+	if (copy_ms < LONG_MS &&
+	    !(move->slow_limit.percent && copy_ms >= BUSY_LONG_MS && is_busy(request->guest->uuid)))
 		forecast(&input, &ahead);
 	else
 		estimate_measure(domain, sure || copy_ms >= VERY_LONG_MS, &request->guest->cancel,
 				 &input, &ahead);
+	slows = move->slow_limit.percent && needs_slowdown(request, domain, &means, &input, &ahead);
 	move->method = copy_method_choose(&means, input.memory, &ahead);
 	/* The forecast is one of whole pages. */
 	if (move->method.cache)
 		return true;
-	/* One sample overrates a guest that keeps changing the same few pages. */
-	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG && input.dirtied_n > 1 &&
-	    !copy_method_cache(&means, ahead.working_set) &&
-	    slowdown_foresee(&input, &ahead, move->slow_limit, &slowed)) {
+	if (slows && slowdown_foresee(&input, &ahead, move->slow_limit, &slowed)) {
 		move->slow_from = slowed.percent;
 		ahead = slowed.course;
 	}
