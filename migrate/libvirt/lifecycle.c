@@ -356,14 +356,19 @@ static bool stop_if_crashed(virDomainPtr domain)
 void lifecycle_keep_crashed(virConnectPtr conn, const char *uuid)
 {
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	_cleanup_(freep) char *xml = NULL;
 
 	if (connection_domain(conn, uuid, &domain) < 0)
 		return;
-	for (int i = 0; i < PANIC_LOOKS && !stop_if_crashed(domain); i++) {
-		if (virDomainIsActive(domain) != 1)
+	for (int i = 0; !stop_if_crashed(domain); i++) {
+		if (i == PANIC_LOOKS || virDomainIsActive(domain) != 1)
 			return;
 		clock_sleep(PANIC_LOOK_MS);
 	}
+	/* libvirt may have reset the guest already, and still calls it crashed until a resume. */
+	xml = virDomainGetXMLDesc(domain, 0);
+	if (xml && strstr(xml, "<on_crash>restart<"))
+		virDomainResume(domain);
 }
 
 /* A reset leaves the processors of a sleeping or crashed guest stopped. */

@@ -31,7 +31,8 @@ bool lifecycle_wake(virDomainPtr domain, struct outcome *ret);
 
 /*
  * After a cancelled migration libvirt resumes a guest that has panicked, and only then follows its
- * on_crash. This waits for that, and stops the processors of a guest that is kept.
+ * on_crash. This waits for that, and stops the processors of a guest that is kept. A guest that is
+ * restarted runs on.
  */
 void lifecycle_keep_crashed(virConnectPtr conn, const char *uuid);
 

@@ -127,3 +127,10 @@ until_true "an event tells of it" happened vm.crashed-and-reset "vm $name"
 until_true "it has booted" other_boot $name "$one_boot"
 awake
 equal "such events" 1 "$(count_events vm.crashed-and-reset)"
+
+note "it crashes during a migration, and libvirt resets it"
+one_boot=$(boot $name)
+fails_by "$crash" "crashed during the migration"
+until_true "it has booted" other_boot $name "$one_boot"
+awake
+has "libvirt's state" '^running' "$(on_owner virsh domstate $name)"
