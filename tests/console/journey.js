@@ -79,7 +79,7 @@ await steps({
   async "the installer writes the disk, and the VM boots from that after the eject"() {
     // On a machine with KVM, a lab may never run a guest of that type.
     if (app().essence.virt_type === "kvm") {
-      const xml = app().xml.replace(/type=.kvm./, "type='qemu'");
+      const xml = app().xml.replace(/type=.kvm./, "type='qemu'").replace(/<pvspinlock[^>]*>/, "");
       lab(["ctl", "relay"], `${JSON.stringify({ id: 1, do: "vm-edit", name: "app", xml })}\n`);
     }
     await ui.act("Start");

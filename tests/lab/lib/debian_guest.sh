@@ -36,7 +36,7 @@ add_debian_template() { # NAME
 	cp "$image" "$lab_dir/shared/debian.qcow2"
 	done_ ctl vm import /clusterstorage/debian.qcow2 --name "$1" --volume shared --format qcow2 --network br0 \
 		--bus virtio --memory 384M --vcpus 1 --set template=yes
-	done_ lab exec "$via" env VISUAL="sed -i -e /^.domain/s/kvm/qemu/" "$LAB_BUILD/clusterctl/clusterctl" vm edit "$1"
+	done_ lab exec "$via" env VISUAL="sed -i -e /^.domain/s/kvm/qemu/ -e /pvspinlock/d" "$LAB_BUILD/clusterctl/clusterctl" vm edit "$1"
 	has "the type of $1" "^<domain type=.qemu." "$(ctl vm dumpxml "$1" | grep '^<domain')"
 }
 

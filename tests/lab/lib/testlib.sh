@@ -250,7 +250,7 @@ has_working_libc() { ask_guest "$1" '^counted-1' 'echo counted-$(echo one line |
 
 # A guest of the type kvm stands still where KVM does not carry guests. Hyper-V's features need KVM.
 start_emulated() { # NAME
-	local editor='sed -i -e /^.domain/s/kvm/qemu/ -e /hypervclock/d -e /.hyperv/,/hyperv./d'
+	local editor='sed -i -e /^.domain/s/kvm/qemu/ -e /pvspinlock/d -e /hypervclock/d -e /.hyperv/,/hyperv./d'
 	done_ lab exec "$via" env EDITOR="$editor" TMPDIR="$scratch" clusterctl vm edit "$1"
 	done_ ctl vm start "$1"
 }

@@ -11,7 +11,7 @@ prepare_nodes n1 n2
 add_volume data1
 done_ ctl vm add $name --memory 128M --cpus 1 --disk data1:8M --firmware uefi --stopped
 # The nodes' own KVM is emulated, which this firmware does not bear.
-ctl vm dumpxml $name | sed 's/type="kvm"/type="qemu"/; s/<cpu .*<\/cpu>//' >"$scratch/$name.xml"
+ctl vm dumpxml $name | sed 's/type="kvm"/type="qemu"/; /pvspinlock/d; s/<cpu .*<\/cpu>//' >"$scratch/$name.xml"
 done_ ctl vm remove $name
 done_ ctl vm add - --set prefer=n1 --set max_blackout=60s --timeout 600s <"$scratch/$name.xml"
 has "where its variables lie" "/clusterstorage/data1/$name/nvram.raw" "$(ctl vm dumpxml $name)"
