@@ -736,7 +736,7 @@ const struct check checks[] = {
 		       "slowed down more.",
 		.remedy = "With QEMU 10 (Debian 13) on both nodes, a large VM gets up to 8 "
 			  "channels, or as many as migration.channels says. Otherwise accept the "
-			  "speed, and set migration.bandwidth_mib_s to no more than that.",
+			  "speed, and set migration.bandwidth_mib_s to that figure in MiB/s.",
 		.judge = judge_trouble, .finding = "encryption", .level = CHECK_WARN,
 		.of_hosts = true,
 	},

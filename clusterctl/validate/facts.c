@@ -227,8 +227,9 @@ static void add_encryption(const json_t *node, const json_t *settings, struct fi
 		findings_add(findings, "encryption", "", "yes");
 	else
 		findings_add(findings, "encryption", "",
-			     "encryption limits a migration to about %lld Mbit/s, on a link of "
-			     "%lld Mbit/s", (long long)cpus, (long long)link);
+			     "encryption limits a migration to about %lld MiB/s (%lld Mbit/s), on "
+			     "a link of %lld Mbit/s", (long long)cpus * 125000 >> 20,
+			     (long long)cpus, (long long)link);
 }
 
 /* When the last test succeeded or failed; nothing if there was no test. */
