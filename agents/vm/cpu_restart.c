@@ -8,6 +8,7 @@
 #include <libvirt/virterror.h>
 
 #include "base/mem.h"
+#include "domain/sandbox.h"
 #include "migrate/libvirt/status_cpu.h"
 #include "process/clock.h"
 #include "process/systemctl.h"
@@ -38,6 +39,14 @@ bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told
 	return xml && !topology_features_are_fit(xml, cpu_restart_target(told));
 }
 
+bool cpu_restart_is_possible(struct outcome *ret)
+{
+	if (systemctl_run("is-active", "libvirtd", ".service", EXPECTED_MS))
+		return true;
+	outcome_set(ret, OUTCOME_REFUSED, NEEDS_RESTART "libvirtd.service is not active" USE_QUICK);
+	return false;
+}
+
 bool cpu_restart_is_under_way(struct agent *agent)
 {
 	return clock_ms() < atomic_load(&agent->cpu_restart.back_by_ms);
@@ -46,7 +55,7 @@ bool cpu_restart_is_under_way(struct agent *agent)
 void cpu_restart_allow(struct agent *agent)
 {
 	pthread_mutex_lock(&agent->lock);
-	agent->cpu_restart.leaving--;
+	agent->cpu_restart.holders--;
 	pthread_mutex_unlock(&agent->lock);
 }
 
@@ -72,7 +81,9 @@ static bool has_jobs(virConnectPtr conn)
 	bool found = false;
 
 	for (int i = 0; i < n; i++) {
-		found = found || has_job(domains[i]);
+		/* The trial boot of a backup ends with its connection to libvirtd. */
+		found = found || strcmp(virDomainGetName(domains[i]), SANDBOX_NAME) == 0 ||
+			has_job(domains[i]);
 		virDomainFree(domains[i]);
 	}
 	free(domains);
@@ -93,7 +104,7 @@ static bool guest_needs_restart(struct request *request, struct libvirt_connecti
 }
 
 /* The wait ends with the restart, which has a deadline. */
-static void begin_leaving(struct agent *agent)
+void cpu_restart_forbid(struct agent *agent)
 {
 	pthread_mutex_lock(&agent->lock);
 	while (agent->cpu_restart.is_claimed) {
@@ -101,17 +112,17 @@ static void begin_leaving(struct agent *agent)
 		clock_sleep(LOOK_MS);
 		pthread_mutex_lock(&agent->lock);
 	}
-	agent->cpu_restart.leaving++;
+	agent->cpu_restart.holders++;
 	pthread_mutex_unlock(&agent->lock);
 }
 
-/* Only a request that is the only one to leave gets the claim. */
+/* A request gets the claim only if no other one forbids a restart. */
 static bool set_claim(struct agent *agent, bool is_wanted)
 {
 	bool is_claimed;
 
 	pthread_mutex_lock(&agent->lock);
-	is_claimed = is_wanted && agent->cpu_restart.leaving == 1;
+	is_claimed = is_wanted && agent->cpu_restart.holders == 1;
 	agent->cpu_restart.is_claimed = is_claimed;
 	pthread_mutex_unlock(&agent->lock);
 	return is_claimed;
@@ -155,9 +166,7 @@ static bool restart(struct request *request, struct libvirt_connection *link,
 	atomic_store(&agent->cpu_restart.back_by_ms, begun_ms + EXPECTED_MS);
 	/* systemd refuses a sixth start within ten seconds unless its count is reset. */
 	systemctl_run("reset-failed", "libvirtd", ".service", EXPECTED_MS);
-	/* Where virtqemud does the work, libvirtd must not be started. */
-	is_back = systemctl_run("is-active", "libvirtd", ".service", EXPECTED_MS) &&
-		  systemctl_run("restart", "libvirtd", ".service", RESTART_MS) &&
+	is_back = systemctl_run("restart", "libvirtd", ".service", RESTART_MS) &&
 		  await_return(agent, life, begun_ms + RESTART_MS);
 	atomic_store(&agent->cpu_restart.back_by_ms, 0);
 	status_cpu_order_take(STATUS_DIR);
@@ -197,10 +206,12 @@ bool cpu_restart_before_leaving(struct request *request, struct libvirt_connecti
 	uint64_t until_ms = clock_ms() + (uint64_t)OTHERS_MINUTES * 60000;
 	struct agent *agent = request->agent;
 
+	if (guest_needs_restart(request, link, told) && !cpu_restart_is_possible(ret))
+		return false;
 	do {
 		bool has_tried, is_ready;
 
-		begin_leaving(agent);
+		cpu_restart_forbid(agent);
 		/* The restart for another guest may have made this one fit. */
 		if (!guest_needs_restart(request, link, told))
 			return true;

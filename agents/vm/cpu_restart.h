@@ -3,8 +3,8 @@
  * The restart of libvirtd that lets a guest migrate live between QEMUs that report its CPU
  * differently (migrate/libvirt/status_cpu.h).
  *
- * A restart would end other migrations and saves. So it waits until none is under way, and new ones
- * wait while it lasts.
+ * A restart would end other migrations, starts, saves, snapshots and changes. So it waits until
+ * none is under way, and new ones wait while it lasts.
  */
 #ifndef AGENTS_VM_CPU_RESTART_H
 #define AGENTS_VM_CPU_RESTART_H
@@ -16,10 +16,12 @@ struct topology_target cpu_restart_target(const Wire__TopologyTarget *told);
 /* told NULL: the destination takes the CPU as it is. */
 bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told);
 
-/*
- * Before a migration or a save; restarts libvirtd if that is needed. After true, no restart happens
- * until cpu_restart_allow(). With told NULL, the result is always true.
- */
+/* False, with the refusal: the node has no libvirtd.service that could be restarted. */
+bool cpu_restart_is_possible(struct outcome *ret);
+
+/* Waits for the end of a restart. No other one happens until cpu_restart_allow(). */
+void cpu_restart_forbid(struct agent *agent);
+/* The same before a migration, after a restart if the guest needs one. False: it must not begin. */
 bool cpu_restart_before_leaving(struct request *request, struct libvirt_connection *link,
 				const Wire__TopologyTarget *told, struct outcome *ret);
 void cpu_restart_allow(struct agent *agent);

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "agents/vm/backing_chain.h"
+#include "agents/vm/cpu_restart.h"
 #include "agents/vm/device/drives.h"
 #include "agents/vm/device/new_disk.h"
 #include "agents/vm/device/tpm_keeper.h"
@@ -319,8 +320,11 @@ static bool make_definition(struct request *request, struct libvirt_connection *
 	const Wire__DomStart *start = request->body->start;
 
 	if (domain_for_start(start->xml, strlen(start->xml), ref->vm, ref->generation, ref->name,
-			     start->cpu, xml) == 0)
+			     start->cpu, xml) == 0) {
+		if (start->topology)
+			topology_features_fit_start(xml, cpu_restart_target(start->topology));
 		return check_guest(request, link, xml);
+	}
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED,
 		       "the VM's definition cannot be read", NULL);
 	return false;

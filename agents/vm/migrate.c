@@ -637,7 +637,9 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	struct agent *agent = request->agent;
 	struct outcome outcome;
 
-	if (!cpu_restart_before_leaving(request, link, ask->topology, &outcome)) {
+	/* A post-copy must not wait: it follows a try for which the guest was made fit. */
+	if (!cpu_restart_before_leaving(request, link, ask->postcopy ? NULL : ask->topology,
+					&outcome)) {
 		migrate_request_finish(request, link, &outcome);
 		return;
 	}
@@ -980,7 +982,7 @@ static bool may_save_there(struct request *request, struct outcome *ret)
 	return false;
 }
 
-static void do_save(struct request *request, struct libvirt_connection *link)
+void vm_do_save(struct request *request, struct libvirt_connection *link)
 {
 	const Wire__DomSave *ask = request->body->save;
 	struct migration_method method = { false, ask->shared_paths, ask->n_shared_paths, false };
@@ -1019,15 +1021,6 @@ static void do_save(struct request *request, struct libvirt_connection *link)
 	if (live && (outcome.code == OUTCOME_FAILED || outcome.code == OUTCOME_CANCELLED))
 		note_failed(request, link, false);
 	migrate_request_finish(request, link, &outcome);
-}
-
-void vm_do_save(struct request *request, struct libvirt_connection *link)
-{
-	struct agent *agent = request->agent;
-
-	cpu_restart_before_leaving(request, link, NULL, NULL);
-	do_save(request, link);
-	cpu_restart_allow(agent);
 }
 
 /* No source has checked the disks of a guest that was saved for a stop of the cluster. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/vm/cpu_restart.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -166,13 +167,26 @@ static const struct handler *find_handler(const Wire__AgentRequest *body)
 
 static const char too_many_hang[] = "libvirt hung: too many calls have not returned";
 
+/* A migration sees to that itself, because it may be the one that needs the restart. */
+static bool forbids_restart(const Wire__AgentRequest *body)
+{
+	return body->body_case == WIRE__AGENT_REQUEST__BODY_START ||
+	       body->body_case == WIRE__AGENT_REQUEST__BODY_SAVE ||
+	       body->body_case == WIRE__AGENT_REQUEST__BODY_RESTORE ||
+	       body->body_case == WIRE__AGENT_REQUEST__BODY_CHANGE ||
+	       body->body_case == WIRE__AGENT_REQUEST__BODY_SNAPSHOT;
+}
+
 static void run_request(struct job *job, struct libvirt_connection *link)
 {
 	struct request *request = (struct request *)job;
 	const struct handler *handler = find_handler(request->body);
+	bool forbids = forbids_restart(request->body);
 	char why[VM_WHY_SIZE];
 	virConnectPtr conn;
 
+	if (forbids)
+		cpu_restart_forbid(request->agent);
 	if (!handler->without_libvirt && agent_connect(request->agent, link, &conn, why) < 0)
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
 	else if (atomic_load(&request->answered))
@@ -183,6 +197,8 @@ static void run_request(struct job *job, struct libvirt_connection *link)
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__TIMEOUT, "", NULL);
 	else
 		handler->run(request, link);
+	if (forbids)
+		cpu_restart_allow(request->agent);
 }
 
 static void request_is_late(struct job *job)

@@ -213,7 +213,7 @@ struct agent {
 	atomic_uint probes; /* trouble/unresponsive.c */
 	struct vm_sweep *sweep;
 	struct {
-		unsigned leaving; /* migrations and saves; under lock */
+		unsigned holders; /* requests that forbid it; under lock */
 		bool is_claimed;  /* one of them restarts libvirtd; under lock */
 		_Atomic uint64_t back_by_ms;
 	} cpu_restart;

@@ -97,6 +97,17 @@ bool topology_features_are_fit(const char *live_xml, struct topology_target targ
 	return !topology_features_fit(domain, dom_child(domain, "cpu"), target);
 }
 
+void topology_features_fit_start(struct buf *xml, struct topology_target target)
+{
+	_cleanup_(dom_freep) xmlDoc *doc = NULL;
+	xmlNode *domain = read_root(buf_str(xml), &doc);
+
+	if (!topology_features_fit(domain, dom_child(domain, "cpu"), target))
+		return;
+	buf_reset(xml);
+	dom_write(domain, xml);
+}
+
 char *topology_features_fit_cookie(const char *saved_xml, const char *cookie,
 				   struct topology_target target)
 {

@@ -15,6 +15,8 @@
 #include <libxml/tree.h>
 #include <stdbool.h>
 
+#include "base/buf.h"
+
 /* The node on which the guest is to continue. */
 struct topology_target {
 	bool reports;		/* its QEMU reports the features */
@@ -26,6 +28,9 @@ struct topology_target {
 bool topology_features_fit(const xmlNode *domain, xmlNode *cpu, struct topology_target target);
 /* Whether that would leave a running definition as it is. */
 bool topology_features_are_fit(const char *live_xml, struct topology_target target);
+
+/* The same change for a start: a definition that was taken from a running guest has its record. */
+void topology_features_fit_start(struct buf *xml, struct topology_target target);
 
 /*
  * The cookie of a saved guest with a CPU that fits, for free(). NULL: it fits already, or cannot be

@@ -6,7 +6,7 @@
  * libvirtd sends the CPU that it has in memory, and neither a call nor a hook may change that. It
  * reads the CPU from the status file when it starts. So the vm agent leaves an order and restarts
  * libvirtd, and the repair of the status files carries the order out. It covers all guests of the
- * cluster, so that one restart serves a whole drain.
+ * cluster, so that one restart serves all migrations to one release.
  */
 #ifndef MIGRATE_LIBVIRT_STATUS_CPU_H
 #define MIGRATE_LIBVIRT_STATUS_CPU_H

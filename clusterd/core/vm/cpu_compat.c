@@ -405,9 +405,12 @@ const char *cpu_move_blocked(const struct state *state, const Wire__Vm *vm, cons
 Wire__TopologyTarget *cpu_topology_target(const Wire__Vm *vm, const Wire__Node *node)
 {
 	const Wire__NodeFacts *facts = node ? node->facts : NULL;
+	const char *emulator = vm->essence ? vm->essence->emulator : "";
 	Wire__TopologyTarget *target;
 
-	if (!facts || !cpu_is_known(node) || !facts->qemu_version[0] || has_own_qemu(vm, facts) ||
+	/* The node's QEMU has other names in /usr/bin, such as kvm. */
+	if (!facts || !cpu_is_known(node) || !facts->qemu_version[0] ||
+	    (has_own_qemu(vm, facts) && strncmp(emulator, "/usr/bin/", strlen("/usr/bin/")) != 0) ||
 	    strverscmp(facts->libvirt_version, "12.9") >= 0)
 		return NULL;
 	target = wire_new(&wire__topology_target__descriptor);
@@ -417,6 +420,17 @@ Wire__TopologyTarget *cpu_topology_target(const Wire__Vm *vm, const Wire__Node *
 					? cpu_set_has(facts->cpu_features, "cmp_legacy")
 					: target->reports;
 	target->is_intel = strcmp(facts->cpu_vendor, "Intel") == 0;
-	wire_set(&target->emulator, facts->emulator);
+	wire_set(&target->emulator, *emulator ? emulator : facts->emulator);
 	return target;
+}
+
+Wire__TopologyTarget *cpu_topology_of_move(const Wire__Vm *vm, const Wire__Node *from,
+					   const Wire__Node *to)
+{
+	/* A libvirt that ignores a feature never records it, and needs no record of it. */
+	if (from && to && from->facts && to->facts &&
+	    strverscmp(to->facts->libvirt_version, "11.10") >= 0 &&
+	    strcmp(from->facts->libvirt_version, to->facts->libvirt_version) == 0)
+		return NULL;
+	return cpu_topology_target(vm, to);
 }

@@ -78,5 +78,8 @@ const char *cpu_move_blocked(const struct state *state, const Wire__Vm *vm, cons
  * that is not known, or its libvirt does not compare them.
  */
 Wire__TopologyTarget *cpu_topology_target(const Wire__Vm *vm, const Wire__Node *node);
+/* The same for the destination of a live migration. */
+Wire__TopologyTarget *cpu_topology_of_move(const Wire__Vm *vm, const Wire__Node *from,
+					   const Wire__Node *to);
 
 #endif

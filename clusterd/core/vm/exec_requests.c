@@ -227,6 +227,7 @@ Wire__DomStart *exec_start_order(const struct vm_context *context)
 		wire_set(&start->last_chain, context->vm->chain_last);
 	start->cpu = cpu_for_start(context->core->state, context->vm,
 				   state_node(context->core->state, context->core->node));
+	start->topology = cpu_topology_target(context->vm, core_self(context->core));
 	/* The record of an imported guest has the definition that ran, which names no place. */
 	start->copy_tpm = !context->vm->no_ha;
 	start->files = exec_snapshot_files(context->core->state, context->vm);
@@ -367,7 +368,7 @@ static Wire__DomMigrate *make_migrate(const struct core *core, const Wire__Vm *v
 	migrate->host = mem_strdup(*migrate->network && to ? to->address : "");
 	migrate->tls = state_setting_number(state, SET_MIGRATION_TLS);
 	migrate->to_older = to && feature_known_by(to) < FEATURE_THIRD;
-	migrate->topology = cpu_topology_target(vm, to);
+	migrate->topology = cpu_topology_of_move(vm, state_node(state, vm->owner), to);
 	migrate->start_ms = start_limit_ms(state, vm_in_force(vm)) + zeroing_ms(vm);
 	migrate->bandwidth_mib_s =
 		(uint32_t)state_setting_number(state, SET_MIGRATION_BANDWIDTH_MIB_S);

@@ -91,4 +91,16 @@ static void test_cookie_counts(void)
 	CU_ASSERT(topology_features_are_fit("<domain/>", amd_13));
 }
 
-UNIT_MAIN("domain/topology_features", { "fit", test_fit }, { "cookie_counts", test_cookie_counts })
+static void test_start(void)
+{
+	_cleanup_(buf_free) struct buf xml = { 0 };
+
+	buf_append_str(&xml, "<domain><cpu check='full'>" EPYC CORES HT "</cpu></domain>");
+	topology_features_fit_start(&xml, amd_12);
+	CU_ASSERT_FALSE(has_feature(buf_str(&xml), "require", "ht"));
+	topology_features_fit_start(&xml, amd_13);
+	CU_ASSERT(has_feature(buf_str(&xml), "require", "ht"));
+}
+
+UNIT_MAIN("domain/topology_features", { "fit", test_fit }, { "cookie_counts", test_cookie_counts },
+	  { "start", test_start })
