@@ -10,6 +10,7 @@
 #include "clusterd/core/cluster/halt_deadline.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
+#include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/location_check.h"
@@ -279,6 +280,18 @@ static const char *not_fit(const Wire__Node *node)
 	return node->witness ? MSG_VM_STEP_WITNESS : NULL;
 }
 
+/* The leader has not seen the proposals that were still on their way when it chose the node. */
+static bool meets_starting_rival(const struct apply *apply, const Wire__Vm *vm, uint32_t node)
+{
+	char word[AFFINITY_DEVICE_MAX + 1];
+	const char *device;
+	const Wire__Vm *rival = affinity_port_taken(apply->state, vm, node, word);
+
+	rival = rival ?: affinity_device_taken(apply->state, vm, node, &device);
+	rival = rival ?: affinity_against(apply->state, vm, node, word);
+	return rival && rival->phase == PHASE(STARTING);
+}
+
 static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *step)
 {
 	const Wire__Node *node = state_node(apply->state, step->node);
@@ -292,6 +305,9 @@ static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmS
 		return MSG_VM_STEP_UNCHECKED;
 	if (carry_stale_nodes(vm, vm->essence) & vm_phase_bit(step->node))
 		return MSG_CARRY_STALE_THERE;
+	if (apply_has(apply, FEATURE_STARTING_RIVALS) &&
+	    meets_starting_rival(apply, vm, step->node))
+		return MSG_VM_STALE;
 	why = apply_vm_order_start(apply, vm);
 	if (why)
 		return why;

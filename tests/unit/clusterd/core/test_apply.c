@@ -696,6 +696,38 @@ static void test_remove_unmanaged(void)
 	fixture_free(fixture);
 }
 
+/* The leader has placed a on n1 before it saw that b, which must be apart, was placed there. */
+static void test_starting_rival(void)
+{
+	for (uint32_t level = FEATURE_THIRD; level <= FEATURE_STARTING_RIVALS; level++) {
+		struct fixture *fixture = fixture_new();
+		bool is_kept = level == FEATURE_STARTING_RIVALS;
+		struct update update;
+		Wire__Vm *vm;
+
+		set_level(fixture, level);
+		fixture_report_node(fixture, 2, 202, "second boot");
+		update_init(&update);
+		vm = record_copy(&fixture_vm(fixture)->base);
+		record_text(&vm->apart, "x");
+		state_put(fixture->state, WIRE__TABLE__TABLE_VM, vm->id, &vm->base, &update);
+		vm->id += 1000;
+		record_text(&vm->name, "b");
+		record_text(&vm->uuid, "00000000-0000-4000-8000-000000000002");
+		vm->phase = WIRE__VM__PHASE__STARTING;
+		vm->owner = vm->to = 1;
+		vm_hold(vm, 1, 1);
+		state_put(fixture->state, WIRE__TABLE__TABLE_VM, vm->id, &vm->base, &update);
+		update_reset(&update);
+		record_free(vm);
+		CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__STARTING, 1),
+				is_kept ? STALE : 0);
+		if (is_kept)
+			CU_ASSERT_EQUAL(fixture_step_vm(fixture, WIRE__VM__PHASE__STARTING, 3), 0);
+		fixture_free(fixture);
+	}
+}
+
 /* The leader has given a VM up, and the administrator's stop is applied first. */
 static void test_stop_before_giving_up(void)
 {
@@ -829,6 +861,7 @@ UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "action_from_before", test_action_from_before },
 	  { "start_while_stopping", test_start_while_stopping },
 	  { "stop_of_a_start", test_stop_of_a_start },
+	  { "starting_rival", test_starting_rival },
 	  { "stop_before_giving_up", test_stop_before_giving_up },
 	  { "image_of_a_stopped", test_image_of_a_stopped },
 	  { "kept_outcomes", test_kept_outcomes }, { "kept_proof", test_kept_proof },
