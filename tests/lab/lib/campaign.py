@@ -21,13 +21,17 @@ class Campaign:
         self.oracle = Oracle(lab, self.guests, NODES)
         self.wanted, self.settings = {**PATIENT, **settings}, {}
 
+    def shape_of(self, _guest: str) -> tuple[str, str]:
+        """Returns the memory in MiB, and the options of the kernel."""
+        return "96", "tick.interval_ms=50"
+
     def set_up(self):
         begun = now_ms()
         self.settings = self.lab.change(self.wanted)
         for guest in self.guests:
             # Shareable: without it QEMU's lock, which works here as all nodes have one kernel, would keep a
             # second copy from its disk. It is the cluster that must.
-            xml = self.lab.run("guest", "--shareable", guest, "96", "tick.interval_ms=50")
+            xml = self.lab.run("guest", "--shareable", guest, *self.shape_of(guest))
             self.lab.ctl("vm", "add", "-", "--no-wait", text=xml)
         for guest in self.guests:
             self.lab.wait_ticks(guest, begun)

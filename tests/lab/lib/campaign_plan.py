@@ -6,7 +6,7 @@ are, and can be repeated alone. Nodes are named by their part in the move: where
 depends on how the moves before it ended.
 """
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 LIVE = ("copying", "go", "resuming", "run")
 QUICK = ("saving", "saved", "restoring", "consumed", "run")
@@ -40,6 +40,7 @@ LONG = ("copying", "saving", "restoring")
 LONGEST_DELAY_MS = 1500
 UNDISTURBED = 1 / 3
 QUICK_SHARE = 1 / 3
+SLOWED_SHARE = 1 / 8
 
 
 @dataclass(frozen=True)
@@ -65,12 +66,13 @@ class Fault:
 
 @dataclass(frozen=True)
 class Move:
-    """A guest goes so many nodes on."""
+    """A guest goes so many nodes on. slowed: it is the busy one, and a copy is struck once that is slow."""
     number: int
     guest: int
     how: str
     hop: int
     fault: Fault | None
+    slowed: bool = False
 
 
 class Dice:
@@ -100,9 +102,12 @@ def fault(dice, how):
     return Fault(kind, where, phase, delay_ms, dice.one_of(held))
 
 
-def draw(seed, number, guests):
+def draw(seed, number, guests, slowed_share=SLOWED_SHARE):
     dice = Dice(seed, number)
     guest, hop = dice.one_of(range(guests)), dice.one_of((1, 2))
     how = "quick" if dice.random() < QUICK_SHARE else "live"
     disturbed = dice.random() >= UNDISTURBED
+    if Dice(seed, number, "slowed").random() < slowed_share:
+        struck = replace(fault(dice, "live"), phase="copying") if disturbed else None
+        return Move(number, guests, "live", hop, struck, True)
     return Move(number, guest, how, hop, fault(dice, how) if disturbed else None)
