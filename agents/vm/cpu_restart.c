@@ -18,6 +18,7 @@ enum {
 	OTHERS_MINUTES = 60, /* for other jobs to end */
 	EXPECTED_MS = 10000, /* a libvirtd that is away for longer is reported as lost */
 	RESTART_MS = 120000, /* systemd gives the start 90 s */
+	IGNORING_LIBVIRT = 11010000,
 };
 
 #define NEEDS_RESTART \
@@ -39,11 +40,24 @@ bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told
 	return xml && !topology_features_are_fit(xml, cpu_restart_target(told));
 }
 
-bool cpu_restart_is_possible(struct outcome *ret)
+bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *told,
+			     struct outcome *ret)
 {
-	if (systemctl_run("is-active", "libvirtd", ".service", EXPECTED_MS))
+	unsigned long version = 0;
+
+	virConnectGetLibVersion(conn, &version);
+	/* Such a libvirt removes the features whenever it starts (qemuDomainFixupCPUs()). */
+	if (told->reports && version >= IGNORING_LIBVIRT)
+		outcome_set(ret, OUTCOME_REFUSED,
+			    "the destination's libvirt needs the CPU feature ht on record for a "
+			    "guest with several cores, and the newer libvirt on the VM's node "
+			    "leaves it out: upgrade libvirt on the destination, or use vm migrate "
+			    "--quick");
+	else if (!systemctl_run("is-active", "libvirtd", ".service", EXPECTED_MS))
+		outcome_set(ret, OUTCOME_REFUSED,
+			    NEEDS_RESTART "libvirtd.service is not active" USE_QUICK);
+	else
 		return true;
-	outcome_set(ret, OUTCOME_REFUSED, NEEDS_RESTART "libvirtd.service is not active" USE_QUICK);
 	return false;
 }
 
@@ -206,7 +220,8 @@ bool cpu_restart_before_leaving(struct request *request, struct libvirt_connecti
 	uint64_t until_ms = clock_ms() + (uint64_t)OTHERS_MINUTES * 60000;
 	struct agent *agent = request->agent;
 
-	if (guest_needs_restart(request, link, told) && !cpu_restart_is_possible(ret))
+	if (guest_needs_restart(request, link, told) &&
+	    !cpu_restart_is_possible(link->conn, told, ret))
 		return false;
 	do {
 		bool has_tried, is_ready;

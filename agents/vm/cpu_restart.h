@@ -16,8 +16,9 @@ struct topology_target cpu_restart_target(const Wire__TopologyTarget *told);
 /* told NULL: the destination takes the CPU as it is. */
 bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told);
 
-/* False, with the refusal: the node has no libvirtd.service that could be restarted. */
-bool cpu_restart_is_possible(struct outcome *ret);
+/* False, with the refusal: the node has no libvirtd.service, or its restart would not help. */
+bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *told,
+			     struct outcome *ret);
 
 /* Waits for the end of a restart. No other one happens until cpu_restart_allow(). */
 void cpu_restart_forbid(struct agent *agent);

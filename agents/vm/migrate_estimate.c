@@ -427,7 +427,8 @@ void vm_do_plan(struct request *request, struct libvirt_connection *link)
 						      ask->carry != NULL },
 			  &outcome) ||
 	    !fits_tls_limit(ask, dirty_rate_memory(domain), &outcome) ||
-	    (cpu_restart_is_needed(domain, ask->topology) && !cpu_restart_is_possible(&outcome)) ||
+	    (cpu_restart_is_needed(domain, ask->topology) &&
+	     !cpu_restart_is_possible(conn, ask->topology, &outcome)) ||
 	    !other_backup_spares(conn, request->guest->uuid, false, &outcome)) {
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__REFUSED, outcome.text, NULL);
 		return;

@@ -50,15 +50,7 @@ bool status_cpu_fit(const struct status_file *status, const struct status_cpu_or
 {
 	_cleanup_(freep) char *emulator = status_file_text(status, NULL, "domain/devices/emulator");
 
-	if (!*order->emulator || strcmp(emulator, order->emulator) != 0 ||
-	    !topology_features_fit(status_file_node(status, NULL, "domain"),
-				   status_file_node(status, NULL, "domain/cpu"), order->target))
-		return false;
-	/*
-	 * A libvirt that ignores the two features would remove them again if the file also had the
-	 * CPU that was first asked for (qemuDomainFixupCPUs()).
-	 */
-	if (status_file_holds(status, NULL, "domain/cpu/feature[@name='ht']"))
-		status_file_drop(status_file_node(status, NULL, "cpu"));
-	return true;
+	return *order->emulator && strcmp(emulator, order->emulator) == 0 &&
+	       topology_features_fit(status_file_node(status, NULL, "domain"),
+				     status_file_node(status, NULL, "domain/cpu"), order->target);
 }

@@ -430,7 +430,7 @@ Wire__TopologyTarget *cpu_topology_of_move(const Wire__Vm *vm, const Wire__Node 
 	/* A libvirt that ignores a feature never records it, and needs no record of it. */
 	if (from && to && from->facts && to->facts &&
 	    strverscmp(to->facts->libvirt_version, "11.10") >= 0 &&
-	    strcmp(from->facts->libvirt_version, to->facts->libvirt_version) == 0)
+	    strverscmp(from->facts->libvirt_version, "11.10") >= 0)
 		return NULL;
 	return cpu_topology_target(vm, to);
 }

@@ -165,7 +165,7 @@ static void test_cpu_order(void)
 	CU_ASSERT_STRING_EQUAL(repair(0), written);
 	CU_ASSERT_EQUAL(status_cpu_order_leave(root, target, "/bin/a qemu"), 0);
 	CU_ASSERT_PTR_NOT_NULL(strstr(repair(0), "<feature policy=\"require\" name=\"ht\"/>"));
-	CU_ASSERT(!strstr(left, "cmp_legacy") && !strstr(left, "partial"));
+	CU_ASSERT(!strstr(left, "cmp_legacy") && strstr(left, "<cpu check=\"partial\"/>"));
 	fake_root_remove(root);
 }
 
