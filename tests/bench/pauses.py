@@ -98,8 +98,8 @@ class ByVirsh:
     def move(self, how: str, source: str, to: str) -> Stamps:
         if how == "live":
             address = self.lab.address(to)
-            self.virsh(source, "migrate", "--live", "--p2p", "--unsafe", self.name,
-                       f"qemu+tcp://{address}/system", "--migrateuri", f"tcp://{address}")
+            self.virsh(source, "migrate", "--live", "--p2p", "--unsafe", "--tls", self.name,
+                       f"qemu+tls://{address}/system", "--migrateuri", f"tcp://{address}")
             return {}
         # The nodes of a lab share one page cache. A real destination must read the storage.
         self.virsh(source, "save", "--bypass-cache", self.name, "/clusterstorage/virsh.sav")
