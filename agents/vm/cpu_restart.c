@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <libvirt/virterror.h>
-
 #include "base/mem.h"
 #include "domain/sandbox.h"
 #include "migrate/libvirt/status_cpu.h"
@@ -80,8 +78,7 @@ static bool has_job(virDomainPtr domain)
 	int type, n = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
 
 	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
-		return connection_error_code() != VIR_ERR_NO_DOMAIN &&
-		       virDomainIsActive(domain) != 0;
+		return true; /* A guest that has just ended is not listed at the next look. */
 	virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
 	virTypedParamsFree(params, n);
 	return type != VIR_DOMAIN_JOB_NONE && operation != VIR_DOMAIN_JOB_OPERATION_BACKUP;
@@ -219,10 +216,8 @@ bool cpu_restart_before_leaving(struct request *request, struct libvirt_connecti
 {
 	uint64_t until_ms = clock_ms() + (uint64_t)OTHERS_MINUTES * 60000;
 	struct agent *agent = request->agent;
+	bool is_checked = false;
 
-	if (guest_needs_restart(request, link, told) &&
-	    !cpu_restart_is_possible(link->conn, told, ret))
-		return false;
 	do {
 		bool has_tried, is_ready;
 
@@ -230,6 +225,11 @@ bool cpu_restart_before_leaving(struct request *request, struct libvirt_connecti
 		/* The restart for another guest may have made this one fit. */
 		if (!guest_needs_restart(request, link, told))
 			return true;
+		if (!is_checked && !cpu_restart_is_possible(link->conn, told, ret)) {
+			cpu_restart_allow(agent);
+			return false;
+		}
+		is_checked = true;
 		has_tried = !has_jobs(link->conn) && set_claim(agent, true);
 		is_ready = has_tried && restart(request, link, told, ret);
 		if (has_tried)

@@ -637,7 +637,7 @@ void vm_do_migrate(struct request *request, struct libvirt_connection *link)
 	struct agent *agent = request->agent;
 	struct outcome outcome;
 
-	/* A post-copy must not wait: it follows a try for which the guest was made fit. */
+	/* A post-copy must not wait. If its guest no longer fits, the destination refuses it. */
 	if (!cpu_restart_before_leaving(request, link, ask->postcopy ? NULL : ask->topology,
 					&outcome)) {
 		migrate_request_finish(request, link, &outcome);

@@ -127,7 +127,7 @@ enum feature {
 	FEATURE_STOP_WINS = 4,		/* a VM that was just told to stay off is not given up */
 	FEATURE_TOPOLOGY = 4,		/* ht and cmp_legacy keep no guest from a node */
 	FEATURE_CHANNEL_SPEED = 4,	/* nodes say how fast they can send and encrypt memory */
-	FEATURE_STARTING_RIVALS = 4,	/* VMs that must be apart never begin on one node */
+	FEATURE_STARTING_RIVALS = 4,	/* no start beside a rival that was just placed */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

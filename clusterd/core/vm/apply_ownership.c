@@ -289,7 +289,7 @@ static bool meets_starting_rival(const struct apply *apply, const Wire__Vm *vm, 
 
 	rival = rival ?: affinity_device_taken(apply->state, vm, node, &device);
 	rival = rival ?: affinity_against(apply->state, vm, node, word);
-	return rival && rival->phase == PHASE(STARTING);
+	return rival && (rival->phase == PHASE(STARTING) || rival->phase == PHASE(RESTORING));
 }
 
 static const char *step_start(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *step)
