@@ -42,6 +42,9 @@ disturbed() { # FAULT FROM TO
 equal "migration.tls" yes "$(ctl settings get migration.tls)"
 differ "the CPUs of the nodes" "$(node_gives n1)" "$(node_gives n2)"
 prepare_nodes n1 n2
+# An emulated node copies more slowly than even an idle guest changes its memory.
+set_for_now migration.max_blackout_ms 60000
+set_for_now migration.max_downtime_ms 30000
 add_volume data1
 add_on_volume $name data1 n1
 one_boot=$(boot $name) arrived=0 struck=0
