@@ -21,9 +21,12 @@ moves_by() { # NODE METHOD
 has "migration.tls" 'yes' "$(ctl settings get migration.tls)"
 guest_mib=1280 guest_options="tick.fill_mb=1050" add_on $name n1
 one_boot=$(boot $name)
-# The lab's interfaces report 10 Gbit/s.
-moves_by n2 'multifd over 2 channels'
-moves_by n1 'multifd over 2 channels'
+# The lab's interfaces report 10 Gbit/s, and the slower node counts.
+each=$(ctl node list --json | field 'min(n["facts"]["tls_channel_mbit"] for n in d if n["name"] != "n3")')
+channels=$(((10000 + each - 1) / each))
+((channels > 1)) || skip "one encrypted channel fills the link on this machine"
+moves_by n2 "multifd over $((channels < 8 ? channels : 8)) channels"
+moves_by n1 "multifd over $((channels < 8 ? channels : 8)) channels"
 
 note "one channel, to compare the times"
 set_for_now migration.channels 1
