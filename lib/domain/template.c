@@ -20,7 +20,7 @@
  * | -no-shutdown, boot menu    | libvirt follows the guest's end, and a menu delays failovers. |
  * | cores in one socket        | Only Windows limits its sockets. Single cores can be added    |
  * |                            | while the guest runs.                                         |
- * | hv_reset                   | QEMU's manual says that Windows does not reboot that way.     |
+ * | hv_reset                   | QEMU does not recommend that way of rebooting to Windows.     |
  * | hv_evmcs for Windows 11    | It serves only Hyper-V inside the guest, and only on Intel.   |
  */
 #include "domain/template.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The calls of systemctl that agents make. */
 #ifndef PROCESS_SYSTEMCTL_H
 #define PROCESS_SYSTEMCTL_H
 
