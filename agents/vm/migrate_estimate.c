@@ -324,6 +324,11 @@ bool vm_look_ahead(struct request *request, virConnectPtr conn, struct forecast 
 		move->slow_from = slowed.percent;
 		ahead = slowed.course;
 	}
+	/* A short copy is tried all the same, because that costs little and a sample can err. */
+	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG && input.dirtied_n && copy_ms < LONG_MS) {
+		move->slow_from = slows ? slowdown_needed(&input, move->slow_limit) : 0;
+		return true;
+	}
 	*ret_ahead = ahead;
 	if (ahead.verdict == FORECAST_GOOD || ahead.verdict == FORECAST_LONGER_PAUSE || !sure)
 		return true;
