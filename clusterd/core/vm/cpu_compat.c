@@ -415,7 +415,7 @@ Wire__TopologyTarget *cpu_topology_target(const Wire__Vm *vm, const Wire__Node *
 		return NULL;
 	target = wire_new(&wire__topology_target__descriptor);
 	target->reports = strverscmp(facts->qemu_version, "10") >= 0;
-	/* What a node can emulate is not known if it has KVM. */
+	/* A node with KVM does not report the features that it can emulate. */
 	target->offers_legacy = is_told_of(node, vm)
 					? cpu_set_has(facts->cpu_features, "cmp_legacy")
 					: target->reports;

@@ -120,7 +120,7 @@ uint64_t network_channels_mbit(const struct state *state, uint32_t from, uint32_
 	return (uint64_t)copy_method_channels(&means) * means.channel_mbit;
 }
 
-/* What the link and the channels allow; 0: one of them is not known. */
+/* The speed that the link and the channels allow; 0: one of them is not known. */
 static uint64_t expected_speed(const struct state *state, uint32_t from, uint32_t to)
 {
 	uint64_t link = capacity_between(state, from, to).link_mbit / MBIT_PER_MIB_S << 20;

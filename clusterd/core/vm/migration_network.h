@@ -23,9 +23,9 @@ uint32_t network_mbit(const struct state *state, uint32_t node);
 bool network_is_fast(const struct state *state, uint32_t node);
 /* How fast memory went from one to the other lately, in bytes a second; 0: not known. */
 uint64_t network_speed(const struct state *state, uint32_t from, uint32_t to);
-/* What decides the number of channels between the two. link_mbit is 0 if either lacks multifd. */
+/* The facts that decide the number of channels. link_mbit is 0 if either node lacks multifd. */
 struct copy_means network_means(const struct state *state, uint32_t from, uint32_t to);
-/* What the channels of a large guest can carry together, whatever the link does; 0: not known. */
+/* The speed of all channels of a large guest together, whatever the link does; 0: not known. */
 uint64_t network_channels_mbit(const struct state *state, uint32_t from, uint32_t to);
 /*
  * How fast it will go: as it went lately, else as the link and the channels allow, and no faster
