@@ -38,6 +38,23 @@ bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told
 	return xml && !topology_features_are_fit(xml, cpu_restart_target(told));
 }
 
+/* A starting libvirtd kills a guest whose storage pool does not come back with it. */
+static bool has_guest_on_pool(virConnectPtr conn)
+{
+	virDomainPtr *domains = NULL;
+	int n = virConnectListAllDomains(conn, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
+	bool found = false;
+
+	for (int i = 0; i < n; i++) {
+		_cleanup_(freep) char *xml = virDomainGetXMLDesc(domains[i], 0);
+
+		found = found || (xml && strstr(xml, "<disk type='volume'"));
+		virDomainFree(domains[i]);
+	}
+	free(domains);
+	return found;
+}
+
 bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *told,
 			     struct outcome *ret)
 {
@@ -51,6 +68,10 @@ bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *tol
 			    "guest with several cores, and the newer libvirt on the VM's node "
 			    "leaves it out: upgrade libvirt on the destination, or use vm migrate "
 			    "--quick");
+	else if (has_guest_on_pool(conn))
+		outcome_set(ret, OUTCOME_REFUSED,
+			    NEEDS_RESTART "that could end a guest there which has a disk in a "
+			    "storage pool of libvirt" USE_QUICK);
 	else if (!systemctl_run("is-active", "libvirtd", ".service", EXPECTED_MS))
 		outcome_set(ret, OUTCOME_REFUSED,
 			    NEEDS_RESTART "libvirtd.service is not active" USE_QUICK);

@@ -16,7 +16,7 @@ struct topology_target cpu_restart_target(const Wire__TopologyTarget *told);
 /* told NULL: the destination takes the CPU as it is. */
 bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told);
 
-/* False, with the refusal: the node has no libvirtd.service, or its restart would not help. */
+/* False, with the refusal: a restart is impossible, would not help, or risks a guest. */
 bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *told,
 			     struct outcome *ret);
 
