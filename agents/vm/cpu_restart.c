@@ -5,8 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <libvirt/virterror.h>
+
 #include "base/mem.h"
 #include "domain/sandbox.h"
+#include "migrate/libvirt/reconnect.h"
 #include "migrate/libvirt/status_cpu.h"
 #include "process/clock.h"
 #include "process/systemctl.h"
@@ -38,26 +41,10 @@ bool cpu_restart_is_needed(virDomainPtr domain, const Wire__TopologyTarget *told
 	return xml && !topology_features_are_fit(xml, cpu_restart_target(told));
 }
 
-/* A starting libvirtd kills a guest whose storage pool does not come back with it. */
-static bool has_guest_on_pool(virConnectPtr conn)
-{
-	virDomainPtr *domains = NULL;
-	int n = virConnectListAllDomains(conn, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
-	bool found = false;
-
-	for (int i = 0; i < n; i++) {
-		_cleanup_(freep) char *xml = virDomainGetXMLDesc(domains[i], 0);
-
-		found = found || (xml && strstr(xml, "<disk type='volume'"));
-		virDomainFree(domains[i]);
-	}
-	free(domains);
-	return found;
-}
-
 bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *told,
 			     struct outcome *ret)
 {
+	_cleanup_(buf_free) struct buf why = { 0 };
 	unsigned long version = 0;
 
 	virConnectGetLibVersion(conn, &version);
@@ -68,10 +55,8 @@ bool cpu_restart_is_possible(virConnectPtr conn, const Wire__TopologyTarget *tol
 			    "guest with several cores, and the newer libvirt on the VM's node "
 			    "leaves it out: upgrade libvirt on the destination, or use vm migrate "
 			    "--quick");
-	else if (has_guest_on_pool(conn))
-		outcome_set(ret, OUTCOME_REFUSED,
-			    NEEDS_RESTART "that could end a guest there which has a disk in a "
-			    "storage pool of libvirt" USE_QUICK);
+	else if (!reconnect_is_safe("", &why))
+		outcome_set(ret, OUTCOME_REFUSED, NEEDS_RESTART "%.300s" USE_QUICK, buf_str(&why));
 	else if (!systemctl_run("is-active", "libvirtd", ".service", EXPECTED_MS))
 		outcome_set(ret, OUTCOME_REFUSED,
 			    NEEDS_RESTART "libvirtd.service is not active" USE_QUICK);
@@ -92,34 +77,44 @@ void cpu_restart_allow(struct agent *agent)
 	pthread_mutex_unlock(&agent->lock);
 }
 
+enum activity { IDLE, BUSY, HUNG };
+
 /* A backup job can last for hours, and libvirt takes it up again after a restart. */
-static bool has_job(virDomainPtr domain)
+static enum activity activity_of(virDomainPtr domain)
 {
 	virTypedParameterPtr params = NULL;
 	int type, n = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
 
+	/* The trial boot of a backup ends with its connection to libvirtd. */
+	if (strcmp(virDomainGetName(domain), SANDBOX_NAME) == 0)
+		return BUSY;
+	/* An arriving guest has no figures, and one that has ended is gone at the next look. */
 	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
-		return true; /* A guest that has just ended is not listed at the next look. */
+		return virGetLastErrorCode() == VIR_ERR_OPERATION_TIMEOUT ? HUNG : BUSY;
 	virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
 	virTypedParamsFree(params, n);
-	return type != VIR_DOMAIN_JOB_NONE && operation != VIR_DOMAIN_JOB_OPERATION_BACKUP;
+	if (type == VIR_DOMAIN_JOB_NONE || operation == VIR_DOMAIN_JOB_OPERATION_BACKUP)
+		return IDLE;
+	return BUSY;
 }
 
-/* These include arrivals, starts, and the jobs of guests outside the cluster. */
-static bool has_jobs(virConnectPtr conn)
+/* Jobs include arrivals, starts, and those of guests outside the cluster. ret is set if HUNG. */
+static enum activity activity_of_node(virConnectPtr conn, struct outcome *ret)
 {
 	virDomainPtr *domains = NULL;
 	int n = virConnectListAllDomains(conn, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
-	bool found = false;
+	enum activity found = n < 0 ? BUSY : IDLE;
 
 	for (int i = 0; i < n; i++) {
-		/* The trial boot of a backup ends with its connection to libvirtd. */
-		found = found || strcmp(virDomainGetName(domains[i]), SANDBOX_NAME) == 0 ||
-			has_job(domains[i]);
+		if (found == IDLE && (found = activity_of(domains[i])) == HUNG)
+			outcome_set(ret, OUTCOME_FAILED,
+				    NEEDS_RESTART "the guest %.100s there has kept libvirt waiting "
+				    "for 30 seconds" USE_QUICK,
+				    virDomainGetName(domains[i]));
 		virDomainFree(domains[i]);
 	}
 	free(domains);
-	return found || n < 0;
+	return found;
 }
 
 /* If the guest cannot be asked, the migration itself finds that out. */
@@ -240,19 +235,23 @@ bool cpu_restart_before_leaving(struct request *request, struct libvirt_connecti
 	bool is_checked = false;
 
 	do {
+		enum activity activity;
 		bool has_tried, is_ready;
 
 		cpu_restart_forbid(agent);
 		/* The restart for another guest may have made this one fit. */
 		if (!guest_needs_restart(request, link, told))
 			return true;
-		if (!is_checked && !cpu_restart_is_possible(link->conn, told, ret)) {
+		if ((!is_checked && !cpu_restart_is_possible(link->conn, told, ret)) ||
+		    (activity = activity_of_node(link->conn, ret)) == HUNG) {
 			cpu_restart_allow(agent);
 			return false;
 		}
 		is_checked = true;
-		has_tried = !has_jobs(link->conn) && set_claim(agent, true);
-		is_ready = has_tried && restart(request, link, told, ret);
+		has_tried = activity == IDLE && set_claim(agent, true);
+		/* The node may have got other guests during the wait. */
+		is_ready = has_tried && cpu_restart_is_possible(link->conn, told, ret) &&
+			   restart(request, link, told, ret);
 		if (has_tried)
 			set_claim(agent, false);
 		if (!is_ready)

@@ -393,8 +393,8 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 			   TLS_POLICY_LIMIT_GIB);
 	if (cpu_restart_is_needed(domain, ask->topology))
 		buf_printf(text, "; libvirtd on the VM's node is restarted first, because the "
-			   "destination's QEMU reports the CPU differently (all guests keep "
-			   "running)");
+			   "destination's QEMU reports the CPU differently (the restart waits "
+			   "for the node's other jobs, and its guests run on meanwhile)");
 	if (!input.dirtied_n)
 		buf_printf(text, "; the rate at which the guest changes its memory could not be "
 			   "measured");

@@ -61,6 +61,8 @@ noinst_LIBRARIES += %D%/libmigratelibvirt.a
 	%D%/qemu_monitor.h \
 	%D%/qemu_process.c \
 	%D%/qemu_process.h \
+	%D%/reconnect.c \
+	%D%/reconnect.h \
 	%D%/result.h \
 	%D%/same_disk.c \
 	%D%/same_disk.h \
@@ -107,6 +109,7 @@ unit_tests += \
 	tests/unit/migrate/libvirt/test_saved_memory \
 	tests/unit/migrate/libvirt/test_stable_name \
 	tests/unit/migrate/libvirt/test_channel_speed \
+	tests/unit/migrate/libvirt/test_reconnect \
 	tests/unit/migrate/libvirt/test_saved_cpu \
 	tests/unit/migrate/libvirt/test_status_repair \
 	tests/unit/migrate/libvirt/test_final_status \

@@ -4,9 +4,31 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
+#include <libxml/parser.h>
+
 #include "base/mem.h"
+
+int status_file_open(const char *path, struct status_file *ret)
+{
+	xmlDoc *doc =
+		xmlReadFile(path, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+
+	*ret = (struct status_file){ path, doc, doc ? xmlXPathNewContext(doc) : NULL };
+	if (!ret->context)
+		return -EBADMSG;
+	ret->uuid = status_file_text(ret, NULL, "/domstatus/domain/uuid");
+	return 0;
+}
+
+void status_file_close(struct status_file *status)
+{
+	free(status->uuid);
+	xmlXPathFreeContext(status->context);
+	xmlFreeDoc(status->doc);
+}
 
 xmlXPathObject *status_file_query(const struct status_file *status, xmlNode *from, const char *path)
 {

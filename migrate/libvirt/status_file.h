@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A status file of libvirt that is being repaired. A path without `from` begins at its root. */
+/* A status file of libvirt, to read or to repair. A path without `from` begins at its root. */
 #ifndef MIGRATE_LIBVIRT_STATUS_FILE_H
 #define MIGRATE_LIBVIRT_STATUS_FILE_H
 
@@ -19,6 +19,10 @@ struct status_file {
 	xmlXPathContext *context;
 	char *uuid;
 };
+
+/* -EBADMSG: the file is missing, or is not XML. It must be closed in that case, too. */
+int status_file_open(const char *path, struct status_file *ret);
+void status_file_close(struct status_file *status);
 
 xmlXPathObject *status_file_query(const struct status_file *status, xmlNode *from,
 				  const char *path);

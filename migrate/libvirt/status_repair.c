@@ -9,8 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <libxml/parser.h>
-
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "domain/metadata.h"
@@ -25,8 +23,6 @@ enum { CHILD_MS = 2000, LOOK_MS = 20 };
 enum { MONITORS_MS = 20000 };
 
 DEFINE_CLEANUP(DIR *, closedir);
-DEFINE_CLEANUP(xmlDoc *, xmlFreeDoc);
-DEFINE_CLEANUP(xmlXPathContext *, xmlXPathFreeContext);
 
 /* libvirt's daemon, and the process of a guest, lock their pid files for as long as they live. */
 static bool is_locked(const char *pid_file)
@@ -129,18 +125,12 @@ static int repair_jobs(const struct status_file *status, uint64_t until_ms)
 
 static int repair_file(const char *path, const struct status_cpu_order *order, uint64_t until_ms)
 {
-	_cleanup_(xmlFreeDocp) xmlDoc *doc =
-		xmlReadFile(path, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	_cleanup_(xmlXPathFreeContextp) xmlXPathContext *context =
-		doc ? xmlXPathNewContext(doc) : NULL;
-	struct status_file status = { path, doc, context };
-	_cleanup_(freep) char *uuid = NULL;
-	int r = 0;
+	_cleanup_(status_file_close) struct status_file status = { 0 };
+	int r = status_file_open(path, &status);
 
-	if (!context)
-		return -EBADMSG;
-	status.uuid = uuid = status_file_text(&status, NULL, "/domstatus/domain/uuid");
-	if (strlen(uuid) != DOMAIN_UUID_SIZE - 1 ||
+	if (r < 0)
+		return r;
+	if (strlen(status.uuid) != DOMAIN_UUID_SIZE - 1 ||
 	    !status_file_holds(&status, NULL,
 			       "domain/metadata/*[namespace-uri()='"
 			       DOMAIN_METADATA_NAMESPACE "']"))

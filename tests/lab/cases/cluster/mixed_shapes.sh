@@ -127,6 +127,33 @@ equal "failed operations" "" \
 equal "losses of libvirt" "" "$(find_events node.libvirt-lost)"
 done_ ctl node resume $older
 
+note "libvirtd is not restarted while that could kill a guest"
+restarts=$(restarts_on $newer)
+done_ lab exec $newer sh -c 'mkdir /var/pool && truncate -s 1M /var/pool/a && virsh pool-create-as pool dir --target /var/pool'
+done_ lab exec $newer virsh create /dev/stdin <<-END
+	<domain type='qemu'><name>outsider</name><memory unit='MiB'>32</memory><os><type>hvm</type></os>
+	<devices><disk type='volume'><source pool='pool' volume='a'/><target dev='vda'/></disk></devices></domain>
+END
+for how in --plan --live; do
+	refused 1 'could end the guest outsider .* storage pool.*--quick' ctl vm migrate intel $older $how
+done
+done_ lab exec $newer virsh destroy outsider
+key=$(lab exec $newer sh -c 'echo /var/lib/libvirt/qemu/domain-*-masked/master-key.aes')
+done_ lab exec $newer mv "$key" "$key.away"
+refused 1 'would end the guest masked .*master-key.aes is missing' ctl vm migrate intel $older --live
+done_ lab exec $newer mv "$key.away" "$key"
+equal "the restarts in spite of the risk" "$restarts" "$(restarts_on $newer)"
+
+note "a hung QEMU does not hold the migration up"
+hung=$(qemu_pids $newer masked)
+done_ lab exec $newer kill -STOP "$hung"
+lab exec $newer virsh qemu-monitor-command masked --hmp 'info status' >/dev/null 2>&1 &
+is_held() { lab exec $newer virsh domcontrol masked | grep -q '^occupied'; }
+until_true "libvirt waits for the hung QEMU" is_held
+refused 1 'the guest masked there has kept libvirt waiting' ctl vm migrate intel $older --live
+done_ lab exec $newer kill -CONT "$hung"
+ticks_on masked
+
 note "a restart that changes nothing fails the migration, and the guest runs on"
 lab exec $newer mount --bind /bin/true "$(sed -n 's/^LAB_BUILD=//p' "$lab_dir/settings")/agents/clusterd-libvirt-repair"
 refused 1 'restart changed nothing.*--quick' ctl vm migrate intel $older --live
