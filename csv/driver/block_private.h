@@ -122,11 +122,13 @@ int block_check_paths(const struct lun_place *place, const struct lun_device *de
 /*
  * These enclose the removal of another node's key. An attempt that has failed, or was killed, may
  * have left the key gone and its writes under way. So the next one that succeeds resets the LUN; a
- * file in run_dir tells it. result: of this attempt, which block_cut_end() returns.
+ * file in run_dir tells it. Each victim has its own file, because cuts of two nodes may overlap.
+ * result: of this attempt, which block_cut_end() returns.
  */
-bool block_cut_begin(const struct volume_spec *spec, const struct lun_device *device);
-int block_cut_end(const struct volume_spec *spec, const struct lun_device *device, struct lun *lun,
-		  bool follows_failure, int result);
+bool block_cut_begin(const struct volume_spec *spec, const struct lun_device *device,
+		     uint32_t node);
+int block_cut_end(const struct volume_spec *spec, const struct lun_device *device, uint32_t node,
+		  struct lun *lun, bool follows_failure, int result);
 
 /* Writes a heartbeat by each path that is up. -EBADE: one of them may not write. */
 int block_beat_all(const struct volume_spec *spec, const struct lun_device *device,

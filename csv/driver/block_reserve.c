@@ -390,28 +390,29 @@ int block_own(const struct volume_spec *spec, char *why)
 }
 
 /* NULL: there is no place for it. */
-static char *cut_file(const struct volume_spec *spec, const struct lun_device *device)
+static char *cut_file(const struct volume_spec *spec, const struct lun_device *device,
+		      uint32_t node)
 {
 	const char *run_dir = block_place(spec)->run_dir;
 
 	return run_dir && !strchr(device->wwid, '/')
-		       ? mem_printf("%s/cutting-%s", run_dir, device->wwid)
+		       ? mem_printf("%s/cutting-%s-%" PRIu32, run_dir, device->wwid, node)
 		       : NULL;
 }
 
-bool block_cut_begin(const struct volume_spec *spec, const struct lun_device *device)
+bool block_cut_begin(const struct volume_spec *spec, const struct lun_device *device, uint32_t node)
 {
-	_cleanup_(freep) char *file = cut_file(spec, device);
+	_cleanup_(freep) char *file = cut_file(spec, device, node);
 	_cleanup_(closep) int fd =
 		file ? open(file, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
 
 	return file && fd < 0 && errno == EEXIST;
 }
 
-int block_cut_end(const struct volume_spec *spec, const struct lun_device *device, struct lun *lun,
-		  bool follows_failure, int result)
+int block_cut_end(const struct volume_spec *spec, const struct lun_device *device, uint32_t node,
+		  struct lun *lun, bool follows_failure, int result)
 {
-	_cleanup_(freep) char *file = cut_file(spec, device);
+	_cleanup_(freep) char *file = cut_file(spec, device, node);
 	bool is_refused = result == -EBADE || result == -EINVAL;
 
 	if (result == 0 && follows_failure && scsi_reset(lun_scsi(lun)) < 0)
@@ -423,6 +424,7 @@ int block_cut_end(const struct volume_spec *spec, const struct lun_device *devic
 
 int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 {
+	uint32_t node = reservation_key_node(victim);
 	struct lun_device device;
 	bool follows_failure;
 	int r = block_need_key(spec, why);
@@ -431,7 +433,7 @@ int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 		r = block_reach(spec, &device, why);
 	if (r < 0)
 		return r;
-	follows_failure = block_cut_begin(spec, &device);
+	follows_failure = block_cut_begin(spec, &device, node);
 	r = -EIO;
 	for (size_t i = 0; i < device.paths_n; i++) {
 		_cleanup_(lun_closep) struct lun *lun = NULL;
@@ -441,7 +443,7 @@ int block_cut(const struct volume_spec *spec, uint64_t victim, char *why)
 		r = block_open_path(spec, &device, i, &lun);
 		if (r == 0)
 			r = lun_cut(lun, spec->node, spec->key, victim, NULL);
-		r = block_cut_end(spec, &device, lun, follows_failure, r);
+		r = block_cut_end(spec, &device, node, lun, follows_failure, r);
 		follows_failure |= r == -EINPROGRESS;
 		/* Another path only helps if this one does not answer. */
 		if (r == 0 || r == -EBADE || r == -EINVAL)

@@ -101,9 +101,10 @@ static int remove_rival(const struct volume_spec *spec, struct lun *lun, uint32_
 static int take_from_rival(const struct volume_spec *spec, const struct lun_device *device,
 			   struct lun *lun, uint32_t rival)
 {
-	bool follows_failure = block_cut_begin(spec, device);
+	bool follows_failure = block_cut_begin(spec, device, rival);
 
-	return block_cut_end(spec, device, lun, follows_failure, remove_rival(spec, lun, rival));
+	return block_cut_end(spec, device, rival, lun, follows_failure,
+			     remove_rival(spec, lun, rival));
 }
 
 /* After a crash, the records may name an older key than the LUN does: spec gets the newer one. */

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "csv/driver/block.h"
+#include "csv/driver/block_private.h"
 #include "csv/driver/block_witness.h"
 #include "csv/driver/lun_private.h"
 #include "csv/driver/reservation_test.h"
@@ -275,6 +276,21 @@ static void test_retry_resets(void)
 	}
 }
 
+static void test_overlapping_cuts(void)
+{
+	const struct lun_device device = { .wwid = "naa.1" };
+
+	begin(&(struct array){ "plain" });
+	CU_ASSERT_FALSE(block_cut_begin(spec_of(1), &device, 2));
+	CU_ASSERT_FALSE(block_cut_begin(spec_of(1), &device, 3));
+	CU_ASSERT_EQUAL(block_cut_end(spec_of(1), &device, 2, NULL, false, 0), 0);
+	CU_ASSERT_EQUAL(block_cut_end(spec_of(1), &device, 3, NULL, false, -EINPROGRESS),
+			-EINPROGRESS);
+	CU_ASSERT_TRUE(block_cut_begin(spec_of(1), &device, 3));
+	CU_ASSERT_FALSE(block_cut_begin(spec_of(1), &device, 2));
+	end();
+}
+
 /* Without a reservation, or with an older key, such a path could write as well. */
 static void test_adapter_without_key(void)
 {
@@ -315,5 +331,6 @@ UNIT_MAIN("csv/driver/array_habits", { "approved and admitted", test_approved_an
 	  { "cut", test_cut }, { "witness", test_witness },
 	  { "a path fails during an abort", test_path_fails_during_abort },
 	  { "the next attempt resets", test_retry_resets },
+	  { "cuts of two nodes overlap", test_overlapping_cuts },
 	  { "an adapter without the key", test_adapter_without_key },
 	  { "too few registrations", test_too_few_registrations })
