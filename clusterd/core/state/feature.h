@@ -128,6 +128,7 @@ enum feature {
 	FEATURE_TOPOLOGY = 4,		/* ht and cmp_legacy keep no guest from a node */
 	FEATURE_CHANNEL_SPEED = 4,	/* nodes say how fast they can send and encrypt memory */
 	FEATURE_STARTING_RIVALS = 4,	/* no start beside a rival that was just placed */
+	FEATURE_FORCE_ENDS = 4,		/* a forced stop that did nothing forces no later one */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

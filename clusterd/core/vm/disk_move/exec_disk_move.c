@@ -103,10 +103,13 @@ static bool report_move_answer(struct vm_context *context, const struct exec_don
 	return true;
 }
 
-/* A guest that is to shut down must run for that. */
+/* A guest that is to shut down must run for that. Without a stop, the force is an old one's. */
 static bool guest_is_to_run(const Wire__Vm *vm)
 {
-	return vm->wanted != WIRE__VM__WANTED__PAUSED && !vm->force &&
+	bool stops = vm->wanted == WIRE__VM__WANTED__STOPPED ||
+		     vm->phase == WIRE__VM__PHASE__STOPPING;
+
+	return vm->wanted != WIRE__VM__WANTED__PAUSED && !(stops && vm->force) &&
 	       (vm->seen == WIRE__VM__SEEN__ACTIVE || vm->unpause ||
 		disk_pause_by_disk(vm->seen_reason) || guest_state_may_end(vm));
 }

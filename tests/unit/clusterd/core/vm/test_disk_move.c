@@ -165,6 +165,22 @@ static void test_cancel_before_start(void)
 	world_free(world);
 }
 
+/* Below feature level 4, the record keeps the force of a stop that found the VM off. */
+static void test_after_needless_force(void)
+{
+	struct world *world = world_with_images();
+
+	want(world, WIRE__VM__WANTED__STOPPED);
+	world_stop_by_force(world, VM);
+	want(world, WIRE__VM__WANTED__RUNNING);
+	CU_ASSERT(world_vm(world, VM)->force);
+	move(world);
+	world_settle(world, 30000);
+	CU_ASSERT(is_moved(world) && world_runs(world, VM));
+	CU_ASSERT_EQUAL(world_vm(world, VM)->seen, WIRE__VM__SEEN__ACTIVE);
+	world_free(world);
+}
+
 static void test_stop_outlasts_hang(void)
 {
 	struct world *world = world_with_long_copy();
@@ -227,6 +243,7 @@ UNIT_MAIN("clusterd/core/vm/disk_move", { "deaths", test_deaths },
 	  { "moved back by hand", test_moved_back_by_hand },
 	  { "cancel", test_cancel },
 	  { "cancel before start", test_cancel_before_start },
+	  { "after a needless force", test_after_needless_force },
 	  { "stop outlasts hang", test_stop_outlasts_hang },
 	  { "refused by agent", test_refused_by_agent }, { "lost track", test_lost_track },
 	  { "refusals", test_refusals })

@@ -235,6 +235,35 @@ static void test_own_ways(void)
 	world_free(world);
 }
 
+/* The start comes before or after the feature level is raised. */
+static void test_stop_after_needless_force(void)
+{
+	for (int is_old = 0; is_old <= 1; is_old++) {
+		struct world *world = world_new(2);
+
+		if (!is_old)
+			world_raise_level(world, FEATURE_FORCE_ENDS);
+		world_add_vm(world, "a", 512);
+		world_set(world, "a", "drain", "stop");
+		world_settle(world, 2000);
+		for (int i = 0; i < 2; i++) {
+			world_stop_by_force(world, "a");
+			world_settle(world, 2000);
+		}
+		world_want(world, "a", WIRE__VM__WANTED__RUNNING);
+		world_settle(world, 2000);
+		CU_ASSERT_EQUAL(world_vm(world, "a")->force, is_old);
+		if (is_old)
+			world_raise_level(world, FEATURE_FORCE_ENDS);
+		CU_ASSERT_FATAL(world_has(world, "a", 1));
+		world_story(world);
+		drain(world, 1, 0);
+		world_settle(world, 30000);
+		TRACE_EXPECT(world, "n1: a shut down\nn2: a starts\n");
+		world_free(world);
+	}
+}
+
 /* It is not stopped for nothing. */
 static void test_stop_without_place(void)
 {
@@ -1210,6 +1239,7 @@ static void test_group_is_one_turn(void)
 
 UNIT_MAIN("clusterd/core/vm/drain", { "empty", test_empty }, { "stays", test_stays },
 	  { "own_ways", test_own_ways }, { "stop_without_place", test_stop_without_place },
+	  { "stop after a needless force", test_stop_after_needless_force },
 	  { "stop_without_device", test_stop_without_device },
 	  { "left", test_left },
 	  { "leader_dies", test_leader_dies }, { "deadline", test_deadline },
