@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/job.h"
+#include "clusterctl/client/wait_operation.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/plan/cluster_model_live.h"
 #include "clusterctl/plan/query.h"
@@ -62,6 +63,66 @@ static void say_not_live(struct ctl *ctl, const char *node)
 				"post-copy, the VM is restarted", field_text(vm, "name"));
 	}
 	json_decref(vms);
+}
+
+static const json_t *node_named(const json_t *nodes, const char *name)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(nodes, i, node)
+		if (field_is(node, "name", name))
+			return node;
+	return NULL;
+}
+
+static const char *libvirt_of(const json_t *node)
+{
+	return field_text(json_object_get(node, "facts"), "libvirt_version");
+}
+
+static void say_if_refused(struct ctl *ctl, const char *vm, const json_t *to)
+{
+	struct ctl_error error = { 0 };
+
+	if (wait_change(ctl,
+			json_pack("{s:s,s:{s:{s:s,s:I,s:s,s:b}}}", "do", "command", "command",
+				  "vm_move", "name", vm, "to", field_number(to, "id"), "how",
+				  "live", "plan", true),
+			&error))
+		return;
+	ctl_say(strcmp(error.code, "failed") == 0
+			? "Warning: %s cannot migrate live to %s: %s"
+			: "Warning: it is not known whether %s can migrate live to %s: %s",
+		vm, field_text(to, "name"), error.text);
+	ctl_error_free(&error);
+}
+
+/*
+ * Only the source's agent knows whether a guest fits another libvirt, as during an upgrade of
+ * Debian. Its answer takes a second or two, so it is not asked about other moves.
+ */
+static void say_unfit_for_other_libvirt(struct ctl *ctl, const char *name)
+{
+	_cleanup_(cluster_model_freep) struct cluster_model *model = NULL;
+	json_auto_t *nodes = NULL, *plan = NULL;
+	struct ctl_error error = { 0 };
+	const json_t *move;
+	size_t i;
+
+	if (!ctl_ask_list(ctl, ctl_request("nodes"), &nodes, &error) ||
+	    !(model = cluster_model_live_or_file(ctl, NULL, NULL, &error))) {
+		ctl_error_free(&error);
+		return;
+	}
+	plan = plan_query_stayers(model, name, false);
+	json_array_foreach(json_object_get(plan, "moves"), i, move) {
+		const json_t *from = node_named(nodes, field_text(move, "from"));
+		const json_t *to = node_named(nodes, field_text(move, "to"));
+
+		if (field_is(move, "how", "live") && strcmp(libvirt_of(from), libvirt_of(to)) != 0)
+			say_if_refused(ctl, field_text(move, "vm"), to);
+	}
 }
 
 /* Gives the VMs that it has named, as keys in the form of an event's subject. */
@@ -177,6 +238,7 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 		if (!cli_value(call, "snapshot")) {
 			job_warn_of_running(ctl, name);
 			say_not_live(ctl, change.name);
+			say_unfit_for_other_libvirt(ctl, change.name);
 			named = say_missing_cds(ctl, change.name);
 			say_quorum_at_risk(ctl, change.name);
 		}

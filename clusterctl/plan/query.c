@@ -633,8 +633,9 @@ json_t *plan_query_stayers(struct cluster_model *snapshot, const char *node, boo
 		return NULL;
 	cluster_model_for_drain(snapshot, drain.nodes, shutdown);
 	plan_query_run(snapshot, &drain);
-	json = json_pack("{s:o, s:o, s:o}", "unplaced", unplaced_of(snapshot, &drain), "left",
-			 left_in(snapshot, &drain), "split", split_by(snapshot, &drain));
+	json = json_pack("{s:o, s:o, s:o, s:o}", "unplaced", unplaced_of(snapshot, &drain), "left",
+			 left_in(snapshot, &drain), "split", split_by(snapshot, &drain), "moves",
+			 moves_of(snapshot, &drain));
 	plan_query_done(&drain);
 	return json;
 }

@@ -54,8 +54,9 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 json_t *plan_query_broken(const struct cluster_model *snapshot);
 
 /*
- * {"unplaced", "left", "split"} of the plan for a node's drain, for which it prepares the model;
- * NULL if the node is not up. "split" has a sentence for each rule together that the drain breaks.
+ * {"unplaced", "left", "split", "moves"} of the plan for a node's drain, for which it prepares the
+ * model; NULL if the node is not up. "split" has a sentence for each rule together that the drain
+ * breaks.
  */
 json_t *plan_query_stayers(struct cluster_model *snapshot, const char *node, bool shutdown);
 
