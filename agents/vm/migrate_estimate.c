@@ -78,6 +78,11 @@ static void say_disks(const Wire__DomMigrate *ask, uint64_t bandwidth, struct bu
 		   ask->carry->n_disks == 1 ? "" : "s", text_format_bytes(bytes, used));
 }
 
+static uint64_t whole_ms(const struct forecast *forecast)
+{
+	return forecast->copy_ms + forecast_standstill_ms(forecast);
+}
+
 /* One sentence for people: how it will go, or what is against it and what to do. */
 static void estimate_describe(const char *name, const struct forecast_input *input,
 			      const struct forecast *forecast, struct copy_method method,
@@ -93,7 +98,8 @@ static void estimate_describe(const char *name, const struct forecast_input *inp
 	case FORECAST_GOOD:
 	case FORECAST_LONGER_PAUSE:
 		snprintf(ret_text, size,
-			 "about %s using %s, with a pause of %s at the end: %s", copy,
+			 "about %s using %s, with a pause of %s at the end: %s",
+			 text_format_ms(copy, whole_ms(forecast)),
 			 copy_method_name(how, method),
 			 text_format_ms(pause, forecast_standstill_ms(forecast)), figures);
 		break;
@@ -150,10 +156,24 @@ static void say_slowdown(const struct slowdown_forecast *slowed, struct buf *tex
 	buf_printf(text,
 		   "about %s, with the guest slowed down by %u %% or more for about %s, in stalls "
 		   "of %s, and a pause of %s at the end. Without the slowdown, ",
-		   text_format_ms(copy, slowed->course.copy_ms), slowed->percent,
+		   text_format_ms(copy, whole_ms(&slowed->course)), slowed->percent,
 		   text_format_ms(time, slowed->ms),
 		   text_format_ms(stall, slowdown_stall_ms(slowed->percent)),
 		   text_format_ms(pause, forecast_standstill_ms(&slowed->course)));
+}
+
+static void say_forbidden_slowdown(const struct forecast_input *input, const struct forecast *ahead,
+				   struct buf *text)
+{
+	struct slowdown_limit any = { SLOWDOWN_PERCENT_MAX, 86400 * 1000 };
+	struct slowdown_forecast slowed;
+	char time[TEXT_QUANTITY_SIZE];
+
+	if (slowdown_foresee(input, ahead, any, &slowed))
+		buf_printf(text,
+			   "; a slowdown of %u %% for about %s would also do, but is not allowed "
+			   "(see max_slowdown in clusterctl-vm(8))",
+			   slowed.percent, text_format_ms(time, slowed.ms));
 }
 
 /* ---------------------------------------------------------------- the outlook */
@@ -361,7 +381,7 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 	struct forecast_input input = input_of(ask, domain);
 	struct copy_means means = vm_copy_means(ask, request->guest->uuid);
 	bool guessed = !input.bandwidth, is_hopeless, is_limited = ask->tls && ask->to_older;
-	bool may_postcopy = ask->may_postcopy && !is_limited;
+	bool may_postcopy = ask->may_postcopy && !is_limited, slows;
 	char course[WIRE_TEXT_MAX + 1];
 	struct slowdown_limit limit = { ask->max_slowdown, ask->max_slowdown_ms };
 	struct slowdown_forecast slowed;
@@ -375,14 +395,17 @@ static void say_plan(struct request *request, virDomainPtr domain, struct buf *t
 		say_disks(ask, input.bandwidth, text);
 	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG)
 		say_ways_out(&means, &ahead, text);
-	if (ahead.verdict == FORECAST_PAUSE_TOO_LONG &&
-	    slowdown_foresee(&input, &ahead, limit, &slowed))
+	slows = ahead.verdict == FORECAST_PAUSE_TOO_LONG &&
+		slowdown_foresee(&input, &ahead, limit, &slowed);
+	if (slows)
 		say_slowdown(&slowed, text);
 	if (may_postcopy && is_hopeless)
 		say_postcopy(&input, text);
 	estimate_describe(request->body->domain->name, &input, &ahead,
 			  copy_method_choose(&means, input.memory, &ahead), course, sizeof(course));
 	buf_printf(text, "%s", course);
+	if (!slows && !may_postcopy && ahead.verdict == FORECAST_PAUSE_TOO_LONG)
+		say_forbidden_slowdown(&input, &ahead, text);
 	if (may_postcopy && !is_hopeless)
 		buf_printf(text, "; if that does not converge, post-copy will be used, during "
 			   "which a failure of either node restarts the VM");

@@ -306,7 +306,9 @@ static void show_time_needed(const struct printer *printer)
 	char text[TEXT_QUANTITY_SIZE];
 
 	if (ms > 0)
-		printf("That takes about %s%s.\n", text_format_ms(text, (uint64_t)ms),
+		printf("That takes about %s%s. A busy guest takes longer, or cannot migrate live: "
+		       "vm migrate --plan measures it.\n",
+		       text_format_ms(text, (uint64_t)ms),
 		       field_true(printer->json, "partly") ? ", not counting steps without an "
 							     "estimate"
 							   : "");

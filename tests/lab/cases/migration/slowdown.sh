@@ -22,6 +22,8 @@ note "it is forbidden"
 refused 1 'from 0% to 99%' ctl vm set $name max_slowdown=100%
 done_ ctl vm set $name max_slowdown=0%
 refused 1 '^[^%]*more than downtime. allows' ctl vm migrate $name n2
+names_slowdown() { ctl vm migrate $name n2 --plan 2>&1 | grep 'slowdown of .* would also do, but is not allowed'; }
+until_true "the plan names the forbidden slowdown" names_slowdown
 done_ ctl vm set $name max_slowdown=default
 
 note "a drain"
@@ -54,3 +56,34 @@ happened stuck.unwatched "vm $name" || fail "no event says why the copy was disc
 lab service n2 start clusterd
 stays_on n2
 equal "its boot" "$one_boot" "$(boot $name)"
+
+cut_short() { count_events vm.migration-failed "vm $name" kind=live 'why~deadline leaves'; }
+note "a drain's deadline ends the slowdown sooner than the VM's limits would"
+before=$(cut_short)
+done_ ctl node drain n2 --deadline 9s
+equal "the slowdowns that were cut short" $((before + 1)) "$(cut_short)"
+done_ ctl node resume n2
+equal "its boot after the deadline" "$one_boot" "$(boot $name)"
+done_ ctl vm stop $name --force
+
+note "a guest with a local disk is slowed down in its only try"
+name=slowed-local disk=/var/lib/slowed-local.raw
+guests+=("$name")
+done_ lab exec n1 truncate -s 8M $disk
+done_ ctl_on n1 vm add - --stopped < <(
+	lab guest $name 160 "tick.dirty_mb_s=72 tick.wss_mb=48 tick.by_cpu=1" |
+		sed "/<serial/i <disk type='file'><driver type='raw' cache='none'/><source file='$disk'/><target dev='vdb'/></disk>"
+)
+done_ ctl vm set $name prefer=n1
+until_true "it takes a start" ctl vm start $name
+until_true "it ticks" is_booted $name 0
+one_boot=$(boot $name)
+plans_slowdown_with_disk() { ctl vm migrate $name n2 --with-disks --plan 2>&1 | grep 'slowed down by'; }
+until_true "the plan names the slowdown" plans_slowdown_with_disk
+done_ ctl vm migrate $name n2 --with-disks
+has "the history" 'slowed down by up to' \
+	"$(ctl operation list --json | field '[o["text"] for o in d if o["kind"] == "live"][-1]')"
+until_true "it ticks on n2" ticked_on $name n2 "$(ticks $name)"
+equal "its boot with the disk" "$one_boot" "$(boot $name)"
+remove_vms
+for node in n1 n2; do lab exec $node rm -f $disk; done
