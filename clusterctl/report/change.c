@@ -94,6 +94,8 @@ static void say_done(struct ctl *ctl, const json_t *operation, const struct chan
 
 	if (where)
 		ctl_say("%s", where);
+	else if (field_is(operation, "kind", "power-on") && strcmp(text, "on") == 0)
+		ctl_say("%s", done);
 	else if (*name && field_is(operation, "kind", "stop"))
 		report_stopped(name, operation);
 	else if (*text && *name && !field_message_mentions(operation, "text", name))

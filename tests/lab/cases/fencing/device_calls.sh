@@ -39,7 +39,7 @@ refused 1 'fencing is suspended' ctl node power-on n3
 done_ ctl arm
 done_ ctl node power-on n3 --plan
 ! is_on n3 || fail "a plan has powered n3 on"
-done_ ctl node power-on n3
+has "the answer" 'n3 is powered on' "$(ctl node power-on n3 2>&1)"
 until_true "n3 is back" node_is n3 up
 
 note "the updates of another node, by its apt"
