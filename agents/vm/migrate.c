@@ -67,6 +67,7 @@ static virConnectPtr connect_or_finish(struct request *request, struct libvirt_c
 /* The guest's state before its memory is taken away. */
 struct guest_state {
 	bool paused, runs;
+	bool by_disk; /* a disk has paused it */
 	bool ran;  /* in this life, certainly */
 	bool torn; /* see struct guest */
 	bool held; /* it cannot be told: another look hangs */
@@ -86,6 +87,8 @@ static struct guest_state look_how_it_stands(struct request *request,
 	guest_mend_disks_locked(request->agent, guest, link);
 	guest_state.paused = guest->last.state == DOMAIN_STATE_PAUSED;
 	guest_state.runs = guest->last.state == DOMAIN_STATE_RUNNING;
+	guest_state.by_disk = guest_state.paused && (strcmp(guest->last.reason, "ioerror") == 0 ||
+						     strcmp(guest->last.reason, "nospace") == 0);
 	guest_state.ran = guest->ran_id >= 0 && guest->ran_id == guest->last.libvirt_id;
 	/* A guest that cannot be seen now has not run, as far as is known. */
 	guest_state.torn = guest->torn_id >= 0 && (guest->last.state == DOMAIN_STATE_UNKNOWN ||
@@ -626,7 +629,9 @@ static void do_precopy(struct request *request, struct libvirt_connection *link)
 	if (end_move(request, outcome.code == OUTCOME_OK) &&
 	    (outcome.code == OUTCOME_ABSENT || outlasted))
 		outcome_set(&outcome, OUTCOME_OK, "handed over");
-	if (begun && outcome.code != OUTCOME_OK)
+	/* libvirt refuses a guest that a disk has paused before it copies anything. */
+	if (begun && outcome.code != OUTCOME_OK &&
+	    !(guest_state.by_disk && look_how_it_stands(request, link).by_disk))
 		note_failed(request, link, guest_state.paused);
 	migrate_request_finish(request, link, &outcome);
 }
