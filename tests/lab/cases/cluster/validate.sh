@@ -26,6 +26,16 @@ odd=$(field "' '.join(c['check'] for c in d['checks'] if c['result'] == 'warn' a
 equal "false alarms" "" "$odd"
 equal "two proofs of each node's death" "warn n1 n2 n3" "$(result fencing.proofs)"
 
+note "encryption is slower than the link, unless the bandwidth is limited"
+set_for_now migration.channels 1
+set_for_now migration.tls yes
+too_slow=$(ctl node list --json | field "' '.join(n['name'] for n in d if 0 < n['channels_mbit'] < n['link_mbit'])")
+[[ -z $too_slow ]] || equal "the check of encryption" "warn $too_slow" "$(result network.encryption)"
+set_for_now migration.bandwidth_mib_s 1
+has "the check with a limit" '^pass' "$(result network.encryption)"
+done_ ctl settings set migration.tls no
+done_ ctl settings set migration.bandwidth_mib_s 0
+
 note "faults: a full disk on n1, a VM that libvirt starts by itself on n2, small packets and a dead BMC on n3"
 add validated --stopped
 lab exec n1 mount -t tmpfs -o size=8m tmpfs /var/log
