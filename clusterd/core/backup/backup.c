@@ -294,6 +294,18 @@ bool backup_some_node_fits(const struct state *state, const Wire__Vm *vm, const 
 	return false;
 }
 
+uint64_t backup_mounted_nodes(const struct state *state, const Wire__Vm *vm,
+			      const Wire__Volume *store)
+{
+	uint64_t nodes = 0;
+
+	for (uint32_t node = 1; node <= 64; node++)
+		if (backup_node_fits(state, vm, store, node) &&
+		    !volume_is_unmarked_on(store, state_node(state, node)->facts))
+			nodes |= vm_phase_bit(node);
+	return nodes;
+}
+
 const char *backup_obstacle(const struct state *state, const Wire__Vm *vm, char *room, size_t size)
 {
 	const Wire__BackupJob *job = backup_job(vm);

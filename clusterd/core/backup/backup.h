@@ -104,6 +104,9 @@ bool backup_node_fits(const struct state *state, const Wire__Vm *vm, const Wire_
 		      uint32_t node);
 bool backup_some_node_fits(const struct state *state, const Wire__Vm *vm,
 			   const Wire__Volume *store);
+/* The nodes that fit, and have not reported an empty directory in the place of the store. */
+uint64_t backup_mounted_nodes(const struct state *state, const Wire__Vm *vm,
+			      const Wire__Volume *store);
 
 /*
  * These return NULL, or a clause in room that says what the present step of the VM's job lacks, and

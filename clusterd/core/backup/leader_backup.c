@@ -152,7 +152,9 @@ static uint32_t choose_node(const struct backup_places *places, const Wire__Vm *
 			    const Wire__Volume *store, bool *ret_any)
 {
 	const struct state *state = places->core->state;
-	const uint64_t readers = nodes_to_read(places->core, vm, store);
+	const uint64_t all = nodes_to_read(places->core, vm, store);
+	/* If no node has the store mounted, one of them tries, and its failure says why. */
+	const uint64_t readers = (all & backup_mounted_nodes(state, vm, store)) ?: all;
 	uint32_t best = 0;
 	int best_rank = 0;
 

@@ -24,6 +24,7 @@
 #include "clusterd/core/vm/objections.h"
 #include "messages/judge.h"
 #include "messages/outside.h"
+#include "messages/surroundings.h"
 #include "messages/trial.h"
 #include "placement/failover_check.h"
 #include "placement/vm_group.h"
@@ -511,6 +512,25 @@ static bool would_not_park(const struct state *state, const struct loads *loads,
 	return true;
 }
 
+/* The command itself is not refused, because the store may have been mounted a moment ago. */
+static bool would_miss_store(const struct state *state, uint64_t op_id, Wire__Verdict *verdict)
+{
+	const Wire__Operation *op = state_operation(state, op_id);
+	const Wire__Vm *vm = op && op->kind == WIRE__OPERATION__KIND__BACKUP
+				     ? state_vm(state, op->vm) : NULL;
+	const Wire__Volume *store = vm && backup_job(vm) ? backup_job_store(state, backup_job(vm))
+							 : NULL;
+	_cleanup_(freep) char *why = NULL;
+
+	if (!store || backup_mounted_nodes(state, vm, store))
+		return false;
+	why = mem_printf(MSG_STORE_UNMOUNTED, store->name, store->target,
+			 "any node that could copy the VM");
+	verdict->code = WIRE__VERDICT__CODE__NOT_READY;
+	record_text(&verdict->text, why);
+	return true;
+}
+
 static bool starts_failed_vm(const struct state *state, const Wire__Command *command)
 {
 	const Wire__Vm *vm = command->body_case == WIRE__COMMAND__BODY_VM_WANT
@@ -548,7 +568,8 @@ Wire__Verdict *admission_predict(struct state *state, const struct loads *loads,
 	verdict->op = verdict->id = 0;
 	if (verdict->code != WIRE__VERDICT__CODE__OK ||
 	    (asks_for_start(command, vm) && would_not_start(state, ready, vm, verdict)) ||
-	    would_not_park(state, loads, ready, op, verdict)) {
+	    would_not_park(state, loads, ready, op, verdict) ||
+	    would_miss_store(state, op, verdict)) {
 		state_end(state, true);
 		return verdict;
 	}

@@ -37,9 +37,9 @@ bool volume_is_mounted(const Wire__Volume *volume)
 	return kind && kind->mounted;
 }
 
-static bool is_unmarked_on(const Wire__Volume *volume, const Wire__NodeFacts *facts)
+bool volume_is_unmarked_on(const Wire__Volume *volume, const Wire__NodeFacts *facts)
 {
-	for (size_t i = 0; volume && i < facts->n_unmarked_volumes; i++)
+	for (size_t i = 0; volume && facts && i < facts->n_unmarked_volumes; i++)
 		if (strcmp(facts->unmarked_volumes[i], volume->name) == 0)
 			return true;
 	return false;
@@ -59,7 +59,7 @@ const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *
 		const Wire__Volume *volume = volume_of_path(state, disk->source);
 
 		if (!disk->cdrom && (!target || strcmp(disk->target, target) == 0) &&
-		    is_unmarked_on(volume, facts))
+		    volume_is_unmarked_on(volume, facts))
 			return volume->name;
 	}
 	return NULL;

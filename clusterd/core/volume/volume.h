@@ -23,6 +23,8 @@ const Wire__Volume *volume_of_path(const struct state *state, const char *path);
 
 /* Whether the node's facts say that its guests can use it. */
 bool volume_is_reached(const struct state *state, const Wire__Volume *volume, uint32_t node);
+/* Whether they say that its directory lacks the mark or, for a backup store, the mount. */
+bool volume_is_unmarked_on(const Wire__Volume *volume, const Wire__NodeFacts *facts);
 /*
  * The name of a volume with a disk of the running VM, whose mark its node lacks; NULL: none.
  * target: only that disk counts; NULL: all do.

@@ -135,6 +135,8 @@ equal "what it has left there" "" "$(lab exec n1 find /var/small -name '*.qcow2'
 refused 1 "is backed up to small" ctl volume remove small
 done_ lab exec n1 umount /var/small
 refused 1 "nothing is mounted" ctl vm backup now $name
+plan_misses_store() { [[ $(ctl vm backup now $name --plan 2>&1) == *'store small is not mounted'* ]]; }
+until_true "the plan names the missing mount" plan_misses_store
 done_ ctl vm set $name backup_to=vault
 equal "boots meanwhile" "$boots" "$(step_boots)"
 equal "points" 3 "$(points)"

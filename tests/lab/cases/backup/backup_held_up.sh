@@ -44,11 +44,10 @@ dd if=/dev/urandom of="$share/$name/disk.raw" bs=1M seek=1 count=15 conv=notrunc
 note "the VM's volume loses its mark on the VM's node for a while"
 unmount_share n2
 until_true "n2 lacks the volume" is_missing_on n2
-back_up_meanwhile
-until_true "the command says why it waits" has_said 'waiting, because volume vms is missing on n2'
+refused 1 'cannot be backed up, because volume vms is missing on n2' ctl vm backup now $name
 equal "files on the disk of n2" "" "$(disks_on_own_disk n2)"
 mount_share n2
-wait "$waiter" || fail "the backup has failed: $(cat "$scratch/said")"
+until_true "it can be backed up again" ctl vm backup now $name
 
 note "the node that copies loses the store, and has an empty directory in its place"
 slow_backup
@@ -59,8 +58,12 @@ has "its reason" 'nothing is mounted at /var/vault' "$(vm_of $name 'd["backup"][
 equal "files on the disk of n2" "" "$(lab exec n2 find /var/vault -type f -size +0)"
 names_store() { { ctl status || true; } | tee /dev/stderr | grep 'backup store vault is not mounted at /var/vault on .*n2' >/dev/null; }
 until_true "status names the store" names_store
+note "another node copies meanwhile"
+done_ ctl vm backup now $name --plan
+done_ ctl vm backup now $name
+equal "files on the disk of n2" "" "$(lab exec n2 find /var/vault -type f -size +0)"
 mount_store
-has_store() { [[ $(ctl volume show vault --json | field 'len(d["missing_on"])') == 0 ]]; }
+has_store() { [[ $(ctl volume show vault --json | field 'len(d["missing_on"] + d["unmarked_on"])') == 0 ]]; }
 until_true "all nodes have the store" has_store
 
 note "the node that copies is drained"
