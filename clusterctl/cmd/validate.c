@@ -25,7 +25,7 @@ static const struct {
 	const char *verb, *kinds;
 	size_t at;
 } questions[] = {
-	{ "settings", "system", offsetof(struct facts_sources, settings) },
+	{ "settings", "system network", offsetof(struct facts_sources, settings) },
 	{ "vms", "system cpu", offsetof(struct facts_sources, vms) },
 	{ "hosts", "system inventory fencing", offsetof(struct facts_sources, hosts) },
 	{ "links", "network", offsetof(struct facts_sources, links) },
