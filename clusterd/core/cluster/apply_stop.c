@@ -8,7 +8,9 @@
 
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/state/apply_context.h"
+#include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
+#include "messages/vm.h"
 #include "wire/limits.h"
 
 void apply_cluster_stop(struct apply *apply)
@@ -94,6 +96,23 @@ void apply_stop_booted(struct apply *apply, uint32_t node)
 	apply_commit(apply, cluster);
 }
 
+/* The client of such a start would wait until the cluster starts again. The VM stays wanted. */
+static void end_waiting_starts(struct apply *apply)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+		Wire__Vm *edited;
+
+		if (vm->owner || !apply_op_running(apply, vm->op) ||
+		    state_operation(apply->state, vm->op)->kind != WIRE__OPERATION__KIND__START)
+			continue;
+		edited = apply_edit_vm(apply, vm->id);
+		apply_vm_op_end(apply, edited, WIRE__OPERATION__OUTCOME__CANCELLED,
+				MSG_VM_CLUSTER_IS_STOPPED);
+		apply_commit(apply, edited);
+	}
+}
+
 void apply_stop_end(struct apply *apply, const Wire__DrainEnd *end)
 {
 	const Wire__Halt *halt = state_cluster(apply->state)->halt;
@@ -113,6 +132,8 @@ void apply_stop_end(struct apply *apply, const Wire__DrainEnd *end)
 	apply_commit(apply, cluster);
 	if (state_cluster(apply->state)->halt->booted)
 		begin_again(apply, MSG_NODE_ONE_BOOTED);
+	else if (apply_has(apply, FEATURE_HALT_ENDS_START))
+		end_waiting_starts(apply);
 }
 
 bool apply_vm_is_halted(const struct state *state, const Wire__Vm *vm)

@@ -129,6 +129,7 @@ enum feature {
 	FEATURE_CHANNEL_SPEED = 4,	/* nodes say how fast they can send and encrypt memory */
 	FEATURE_STARTING_RIVALS = 4,	/* no start beside a rival that was just placed */
 	FEATURE_FORCE_ENDS = 4,		/* a forced stop that did nothing forces no later one */
+	FEATURE_HALT_ENDS_START = 4,	/* no start waits for the end of a cluster stop */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -305,10 +305,36 @@ static void test_save_has_no_destination(void)
 	world_free(world);
 }
 
+/* web waits for db, which is not ready yet when the cluster is stopped. */
+static void test_waiting_start_ends(void)
+{
+	for (uint32_t level = FEATURE_HALT_ENDS_START - 1; level <= FEATURE_HALT_ENDS_START;
+	     level++) {
+		struct world *world = world_with_three();
+
+		world_raise_level(world, level);
+		world_want(world, "web", WIRE__VM__WANTED__STOPPED);
+		world_want(world, "db", WIRE__VM__WANTED__STOPPED);
+		world_settle(world, 5000);
+		world_set(world, "db", "ready", "delay:1m");
+		world_want(world, "db", WIRE__VM__WANTED__RUNNING);
+		world_want(world, "web", WIRE__VM__WANTED__RUNNING);
+		CU_ASSERT_STRING_EQUAL(stop(world, false), "");
+		world_settle(world, 30000);
+		CU_ASSERT_FATAL(halt(world) && halt(world)->over);
+		CU_ASSERT_EQUAL(!world_vm(world, "web")->op, level == FEATURE_HALT_ENDS_START);
+		start(world);
+		world_settle(world, 120000);
+		CU_ASSERT(world_runs(world, "web") && world_runs(world, "db"));
+		world_free(world);
+	}
+}
+
 UNIT_MAIN("clusterd/core/cluster/stop", { "stopped", test_stopped },
 	  { "cold_start", test_cold_start }, { "saved", test_saved }, { "cannot", test_cannot },
 	  { "leader", test_leader }, { "node", test_node },
 	  { "least important first", test_least_important_first },
 	  { "slow VM holds none up", test_slow_vm_holds_none_up },
 	  { "no_way_on", test_no_way_on }, { "added", test_added },
-	  { "a save has no destination", test_save_has_no_destination })
+	  { "a save has no destination", test_save_has_no_destination },
+	  { "a waiting start ends", test_waiting_start_ends })
