@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <libvirt/virterror.h>
-
 #include "base/mem.h"
 #include "domain/sandbox.h"
 #include "migrate/libvirt/reconnect.h"
@@ -16,6 +14,7 @@
 
 enum {
 	LOOK_MS = 100,
+	HUNG_MS = 30000,
 	OTHERS_MINUTES = 60, /* for other jobs to end */
 	EXPECTED_MS = 10000, /* a libvirtd that is away for longer is reported as lost */
 	RESTART_MS = 120000, /* systemd gives the start 90 s */
@@ -79,6 +78,15 @@ void cpu_restart_allow(struct agent *agent)
 
 enum activity { IDLE, BUSY, HUNG };
 
+/* A start or a snapshot keeps queries out as well, but its QEMU answers meanwhile. */
+static bool is_hung(virDomainPtr domain)
+{
+	virDomainControlInfo control;
+
+	return virDomainGetControlInfo(domain, &control, 0) == 0 &&
+	       control.state == VIR_DOMAIN_CONTROL_OCCUPIED && control.stateTime >= HUNG_MS;
+}
+
 /* A backup job can last for hours, and libvirt takes it up again after a restart. */
 static enum activity activity_of(virDomainPtr domain)
 {
@@ -90,7 +98,7 @@ static enum activity activity_of(virDomainPtr domain)
 		return BUSY;
 	/* An arriving guest has no figures, and one that has ended is gone at the next look. */
 	if (virDomainGetJobStats(domain, &type, &params, &n, 0) < 0)
-		return virGetLastErrorCode() == VIR_ERR_OPERATION_TIMEOUT ? HUNG : BUSY;
+		return is_hung(domain) ? HUNG : BUSY;
 	virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
 	virTypedParamsFree(params, n);
 	if (type == VIR_DOMAIN_JOB_NONE || operation == VIR_DOMAIN_JOB_OPERATION_BACKUP)
@@ -109,8 +117,8 @@ static enum activity activity_of_node(virConnectPtr conn, struct outcome *ret)
 		if (found == IDLE && (found = activity_of(domains[i])) == HUNG)
 			outcome_set(ret, OUTCOME_FAILED,
 				    NEEDS_RESTART "the guest %.100s there has kept libvirt waiting "
-				    "for 30 seconds" USE_QUICK,
-				    virDomainGetName(domains[i]));
+				    "for %d seconds" USE_QUICK,
+				    virDomainGetName(domains[i]), HUNG_MS / 1000);
 		virDomainFree(domains[i]);
 	}
 	free(domains);
