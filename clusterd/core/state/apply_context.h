@@ -109,6 +109,11 @@ void apply_broken(struct apply *apply, const Wire__Vm *vm, const char *why);
  * that the machine does not allow is a broken invariant.
  */
 void apply_vm_move_to(struct apply *apply, Wire__Vm *vm, enum vm_phase next);
+/*
+ * A forced stop that found the VM off leaves its force on record. A start ends it, and so does a
+ * stop by the cluster, because the VM may have been started at a lower feature level.
+ */
+void apply_vm_drop_old_force(struct apply *apply, Wire__Vm *vm);
 /* Begins an operation, which replaces any that is under way or waits. */
 void apply_vm_op_new(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind, uint32_t to);
 /* Ends the VM's operation, if one is under way. */

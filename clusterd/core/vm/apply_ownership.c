@@ -393,9 +393,7 @@ static const char *step_stop(struct apply *apply, Wire__Vm *vm)
 	if (vm->wanted != WIRE__VM__WANTED__STOPPED && owner && owner->drain)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_SHUT_DOWN_FOR_DRAIN,
 			       owner->name);
-	/* A guest that was started at a lower feature level may still have an old stop's force. */
-	if (vm->wanted != WIRE__VM__WANTED__STOPPED && apply_has(apply, FEATURE_FORCE_ENDS))
-		vm->force = false;
+	apply_vm_drop_old_force(apply, vm);
 	apply_vm_order_begin(apply, vm);
 	apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
 	return NULL;

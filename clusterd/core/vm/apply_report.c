@@ -638,6 +638,8 @@ static bool on_save_failed(struct apply *apply, const struct report *report)
 	vm->from = vm->to = 0;
 	apply_vm_move_to(apply, vm, VM_PHASE_RUN);
 	/* The VM was to be saved for a halt, or while it shut down: it stops without its memory. */
+	if (state_cluster(apply->state)->halt && !was_stopping)
+		apply_vm_drop_old_force(apply, vm);
 	if (state_cluster(apply->state)->halt || was_stopping)
 		apply_vm_move_to(apply, vm, VM_PHASE_STOPPING);
 	return true;

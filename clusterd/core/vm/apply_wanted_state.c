@@ -83,6 +83,12 @@ static bool is_stopping(const Wire__Vm *vm)
 	return vm->phase == WIRE__VM__PHASE__STOPPING;
 }
 
+void apply_vm_drop_old_force(struct apply *apply, Wire__Vm *vm)
+{
+	if (vm->wanted != WIRE__VM__WANTED__STOPPED && apply_has(apply, FEATURE_FORCE_ENDS))
+		vm->force = false;
+}
+
 static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *want)
 {
 	bool was_paused =
@@ -111,8 +117,8 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 	if (vm->wanted == WIRE__VM__WANTED__STOPPED)
 		apply_incident_stopped(apply, vm->id);
 	vm->wanted = WIRE__VM__WANTED__RUNNING;
-	if (!is_stopping(vm) && apply_has(apply, FEATURE_FORCE_ENDS))
-		vm->force = false;
+	if (!is_stopping(vm))
+		apply_vm_drop_old_force(apply, vm);
 	if (vm->phase == WIRE__VM__PHASE__RUN && !was_paused && is_away(apply, vm)) {
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_STOP_WITHDRAWN,
 			 node_name(apply->state, vm->owner));
