@@ -518,11 +518,20 @@ static bool would_miss_store(const struct state *state, uint64_t op_id, Wire__Ve
 	const Wire__Operation *op = state_operation(state, op_id);
 	const Wire__Vm *vm = op && op->kind == WIRE__OPERATION__KIND__BACKUP
 				     ? state_vm(state, op->vm) : NULL;
-	const Wire__Volume *store = vm && backup_job(vm) ? backup_job_store(state, backup_job(vm))
-							 : NULL;
+	const Wire__BackupJob *job = vm ? backup_job(vm) : NULL;
+	const Wire__Volume *store = job ? backup_job_store(state, job) : NULL;
 	_cleanup_(freep) char *why = NULL;
+	uint64_t nodes;
+	uint32_t home;
 
-	if (!store || backup_mounted_nodes(state, vm, store))
+	if (!store || job->state != WIRE__BACKUP_JOB__STATE__WAITING)
+		return false;
+	nodes = backup_mounted_nodes(state, vm, store);
+	/* The leader gives the job to the node that has a backing file on no volume. */
+	home = needed_files_home(state, vm);
+	if (home && backup_node_fits(state, vm, store, home))
+		nodes &= vm_phase_bit(home);
+	if (nodes)
 		return false;
 	why = mem_printf(MSG_STORE_UNMOUNTED, store->name, store->target,
 			 "any node that could copy the VM");
