@@ -81,26 +81,33 @@ static const char *libvirt_of(const json_t *node)
 	return field_text(json_object_get(node, "facts"), "libvirt_version");
 }
 
-static void say_if_refused(struct ctl *ctl, const char *vm, const json_t *to)
+/* False: further questions would get no answer either. */
+static bool say_if_refused(struct ctl *ctl, const char *vm, const json_t *to)
 {
 	struct ctl_error error = { 0 };
+	bool is_answer;
 
 	if (wait_change(ctl,
 			json_pack("{s:s,s:{s:{s:s,s:I,s:s,s:b}}}", "do", "command", "command",
 				  "vm_move", "name", vm, "to", field_number(to, "id"), "how",
 				  "live", "plan", true),
 			&error))
-		return;
-	ctl_say(strcmp(error.code, "failed") == 0
-			? "Warning: %s cannot migrate live to %s: %s"
-			: "Warning: it is not known whether %s can migrate live to %s: %s",
-		vm, field_text(to, "name"), error.text);
+		return true;
+	is_answer = error.exit == EXIT_FAILED;
+	if (is_answer)
+		ctl_say("live migration of %s to %s may not be possible: %s", vm,
+			field_text(to, "name"), error.text);
+	else
+		ctl_say("It was not checked whether all VMs fit the other version of libvirt: %s",
+			error.text);
 	ctl_error_free(&error);
+	return is_answer;
 }
 
 /*
  * Only the source's agent knows whether a guest fits another libvirt, as during an upgrade of
- * Debian. Its answer takes a second or two, so it is not asked about other moves.
+ * Debian. Each answer is an operation of a second or two. So the agent is not asked about other
+ * moves, nor for programs such as the web page, which repeat their plans.
  */
 static void say_unfit_for_other_libvirt(struct ctl *ctl, const char *name)
 {
@@ -120,8 +127,10 @@ static void say_unfit_for_other_libvirt(struct ctl *ctl, const char *name)
 		const json_t *from = node_named(nodes, field_text(move, "from"));
 		const json_t *to = node_named(nodes, field_text(move, "to"));
 
-		if (field_is(move, "how", "live") && strcmp(libvirt_of(from), libvirt_of(to)) != 0)
-			say_if_refused(ctl, field_text(move, "vm"), to);
+		if (field_is(move, "how", "live") &&
+		    strcmp(libvirt_of(from), libvirt_of(to)) != 0 &&
+		    !say_if_refused(ctl, field_text(move, "vm"), to))
+			break;
 	}
 }
 
@@ -238,7 +247,8 @@ int cmd_node_drain(struct ctl *ctl, const struct cli_call *call)
 		if (!cli_value(call, "snapshot")) {
 			job_warn_of_running(ctl, name);
 			say_not_live(ctl, change.name);
-			say_unfit_for_other_libvirt(ctl, change.name);
+			if (!ctl->json)
+				say_unfit_for_other_libvirt(ctl, change.name);
 			named = say_missing_cds(ctl, change.name);
 			say_quorum_at_risk(ctl, change.name);
 		}

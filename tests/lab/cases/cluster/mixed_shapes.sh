@@ -137,9 +137,9 @@ END
 for how in --plan --live; do
 	refused 1 'could end the guest outsider .* storage pool.*--quick' ctl vm migrate intel $older $how
 done
-has "the plan of a drain" "intel cannot migrate live to $older: .*guest outsider" "$(ctl node drain $newer --plan 2>&1)"
+has "the plan of a drain" "of intel to $older may not be possible: .*guest outsider" "$(ctl node drain $newer --plan 2>&1)"
 done_ lab exec $newer virsh destroy outsider
-equal "the warnings without that guest" "" "$(ctl node drain $newer --plan 2>&1 | grep 'migrate live')"
+equal "the warnings without that guest" "" "$(ctl node drain $newer --plan 2>&1 | grep 'possible\|not checked')"
 key=$(lab exec $newer sh -c 'echo /var/lib/libvirt/qemu/domain-*-masked/master-key.aes')
 done_ lab exec $newer mv "$key" "$key.away"
 refused 1 'would end the guest masked .*master-key.aes is missing' ctl vm migrate intel $older --live
