@@ -172,7 +172,7 @@ static void say_forbidden_slowdown(const struct forecast_input *input, const str
 	if (slowdown_foresee(input, ahead, any, &slowed))
 		buf_printf(text,
 			   "; a slowdown of %u %% for about %s would also do, but is not allowed "
-			   "(see max_slowdown in clusterctl-vm(8))",
+			   "(see max_slowdown in clusterctl-vm(8), which needs feature level 4)",
 			   slowed.percent, text_format_ms(time, slowed.ms));
 }
 

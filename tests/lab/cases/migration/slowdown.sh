@@ -60,7 +60,10 @@ equal "its boot" "$one_boot" "$(boot $name)"
 cut_short() { count_events vm.migration-failed "vm $name" kind=live 'why~deadline leaves'; }
 note "a drain's deadline ends the slowdown sooner than the VM's limits would"
 before=$(cut_short)
+# A guest on a busy machine writes less, and must not finish at the small slowdown.
+done_ ctl settings set migration.bandwidth_mib_s 12
 done_ ctl node drain n2 --deadline 9s
+done_ ctl settings set migration.bandwidth_mib_s 24
 equal "the slowdowns that were cut short" $((before + 1)) "$(cut_short)"
 done_ ctl node resume n2
 equal "its boot after the deadline" "$one_boot" "$(boot $name)"
