@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: vm -n 2 --create --cpu n1=Westmere --cpu n2=Skylake-Server --storage=lio --lun-size 384 --token 20000
 # set: storage
-# limit: 2400
+# limit: 3000
 . "$lab_home/lib/volumes.sh"
+. "$lab_home/lib/steps.sh"
 name=on-gfs2 moves=${LAB_MOVES:-10}
 faults=(libvirtd-source qemu-destination path-source clusterd-source agents-destination
 	libvirtd-destination path-destination agents-source clusterd-destination)
@@ -26,7 +27,7 @@ strike() { # FAULT NODE
 disturbed() { # FAULT FROM TO
 	local node=$2
 	[[ $1 == *-source ]] || node=$3
-	done_ ctl settings set migration.bandwidth_mib_s 2
+	done_ ctl settings set migration.bandwidth_mib_s 1
 	done_ ctl vm migrate $name "$3" --live --no-wait
 	until_true "the copy has begun" has_qemu "$3" $name
 	done_ ctl settings set migration.bandwidth_mib_s 0
@@ -41,13 +42,36 @@ disturbed() { # FAULT FROM TO
 
 equal "migration.tls" yes "$(ctl settings get migration.tls)"
 differ "the CPUs of the nodes" "$(node_gives n1)" "$(node_gives n2)"
+# Each check of a BMC takes several seconds of an emulated node's only CPU.
+set_for_now fence.check_s 0
 prepare_nodes n1 n2
 # An emulated node copies more slowly than even an idle guest changes its memory.
 set_for_now migration.max_blackout_ms 60000
 set_for_now migration.max_downtime_ms 30000
 add_volume data1
-add_on_volume $name data1 n1
-one_boot=$(boot $name) arrived=0 struck=0
+
+note "a Linux guest moves there and back"
+add_on_volume linux data1 n1
+one_boot=$(boot linux)
+for to in n2 n1; do
+	done_ ctl vm migrate linux $to --live
+	writes_on linux data1 $to
+done
+equal "its boot" "$one_boot" "$(boot linux)"
+no_disk_errors linux
+done_ ctl vm stop linux --force
+done_ ctl vm remove linux --with-disks
+
+# It has little memory, writes without a break, and can prove that no write was lost.
+note "the stepping guest makes all other moves"
+listen_to_steps
+guests=("$name")
+"$lab_home/guest/stepper" "$lab_dir/shared" $name "$steps_address" "$steps_port" |
+	sed "s|/clusterstorage/|&data1/|; s|<driver |&cache='none' io='native' |" >"$scratch/$name.xml"
+done_ lab exec n1 cp -r /clusterstorage/shared/$name /clusterstorage/data1/
+done_ ctl vm add - --set max_blackout=60s --timeout 600s <"$scratch/$name.xml"
+until_true "it has booted" has_booted_since 0
+arrived=0 struck=0
 
 for ((move = 1; arrived < moves; move++)); do
 	from=$(owner $name) to=$(others "$from")
@@ -58,15 +82,13 @@ for ((move = 1; arrived < moves; move++)); do
 	fi
 	now=$(owner $name)
 	[[ $now == "$from" ]] || arrived=$((arrived + 1))
-	until_true "$name ticks on $now" ticked_on $name "$now" "$(ticks $name)"
 	until_true "no copy is left on the other node" no_qemu "$(others "$now")" $name
-	equal "its boot after move $move" "$one_boot" "$(boot $name)"
-	((move % 10)) || writes_on $name data1 "$now"
+	steps_on
+	equal "its boots after move $move" 1 "$(step_boots)"
 	note "move $move: $arrived have arrived, and $struck have met a fault"
 done
 
-writes_on $name data1 "$(owner $name)"
-no_disk_errors $name
+check_by_boot $name
 never_unsafe
 for node in n1 n2; do
 	if has_withdrawn $node; then fail "GFS2 has withdrawn on $node"; fi
