@@ -27,8 +27,8 @@ until_true "the plan names the forbidden slowdown" names_slowdown
 done_ ctl vm set $name max_slowdown=default
 
 note "a drain"
-plans_slowdown() { ctl vm migrate $name n2 --plan 2>&1 | grep 'slowed down by .* in stalls of'; }
-until_true "the plan names the slowdown" plans_slowdown
+plans_slowdown() { ctl vm migrate $name "$1" --plan 2>&1 | grep 'slowed down by .* in stalls of'; }
+until_true "the plan names the slowdown" plans_slowdown n2
 done_ ctl vm set $name owners=n1,n2
 before=$(ticks $name)
 done_ ctl node drain n1
@@ -57,14 +57,13 @@ lab service n2 start clusterd
 stays_on n2
 equal "its boot" "$one_boot" "$(boot $name)"
 
-cut_short() { count_events vm.migration-failed "vm $name" kind=live 'why~deadline leaves'; }
-note "a drain's deadline ends the slowdown sooner than the VM's limits would"
-before=$(cut_short)
-# A guest on a busy machine writes less, and must not finish at the small slowdown.
+note "a slowdown that would outlast a drain's deadline is not begun"
+done_ ctl vm set $name max_slowdown=default
 done_ ctl settings set migration.bandwidth_mib_s 12
+until_true "it would do without a deadline" plans_slowdown n1
 done_ ctl node drain n2 --deadline 9s
+equal "quick migrations" 1 "$(count_events vm.migrates-quick "vm $name")"
 done_ ctl settings set migration.bandwidth_mib_s 24
-equal "the slowdowns that were cut short" $((before + 1)) "$(cut_short)"
 done_ ctl node resume n2
 equal "its boot after the deadline" "$one_boot" "$(boot $name)"
 done_ ctl vm stop $name --force
