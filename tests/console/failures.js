@@ -37,6 +37,8 @@ await steps({
     ctl("vm", "migrate", "db1", "n2");
     ctl("vm", "set", "web1,db1", "apart=pair");
     await ui.go("nodes/n1");
+    await ui.sees("Disk health");
+    await ui.sees(/^Not watched: ./);
     await ui.sees("Show the incident", ui.body.locator(".health > .bad").first());
     await ui.button(/more problem/).click();
     assert.doesNotMatch(await ui.body.locator(".health").innerText(), /add memory/);
