@@ -139,7 +139,7 @@ for how in --plan --live; do
 done
 has "the plan of a drain" "of intel to $older may not be possible: .*guest outsider" "$(ctl node drain $newer --plan 2>&1)"
 done_ lab exec $newer virsh destroy outsider
-equal "the warnings without that guest" "" "$(ctl node drain $newer --plan 2>&1 | grep 'possible\|not checked')"
+equal "the warnings without that guest" "" "$(ctl node drain $newer --plan 2>&1 | sed -n '/possible\|not checked/p')"
 key=$(lab exec $newer sh -c 'echo /var/lib/libvirt/qemu/domain-*-masked/master-key.aes')
 done_ lab exec $newer mv "$key" "$key.away"
 refused 1 'would end the guest masked .*master-key.aes is missing' ctl vm migrate intel $older --live

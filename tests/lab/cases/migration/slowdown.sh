@@ -6,6 +6,7 @@ name=slowed
 # QEMU names its throttle only while that is in force.
 is_slow() { lab exec "$1" virsh domjobinfo $name | grep -i 'throttle: *[1-9]'; } # NODE
 is_fast() { lab exec "$1" virsh domjobinfo $name | grep 'Job type: *None'; }
+plans_slowdown() { ctl vm migrate $name "$1" --plan 2>&1 | grep 'slowed down by .* in stalls of'; }
 stays_on() {
 	until_true "the guest has its speed back" is_fast "$1"
 	until_true "it is settled" settled $name
@@ -13,7 +14,8 @@ stays_on() {
 }
 
 # The guest writes three times as fast as it is copied, and its working set needs a pause of 2 s.
-guest_mib=160 guest_options="tick.dirty_mb_s=72 tick.wss_mb=48 tick.by_cpu=1" add_on $name n1
+# It makes up for lost time, so neither a small slowdown nor a busy machine lets its migration finish.
+guest_mib=160 guest_options="tick.dirty_mb_s=72 tick.wss_mb=48" add_on $name n2
 set_for_now migration.xbzrle_percent 0
 set_for_now migration.bandwidth_mib_s 24
 one_boot=$(boot $name)
@@ -21,21 +23,9 @@ one_boot=$(boot $name)
 note "it is forbidden"
 refused 1 'from 0% to 99%' ctl vm set $name max_slowdown=100%
 done_ ctl vm set $name max_slowdown=0%
-refused 1 '^[^%]*more than downtime. allows' ctl vm migrate $name n2
-names_slowdown() { ctl vm migrate $name n2 --plan 2>&1 | grep 'slowdown of .* would also do, but is not allowed'; }
+refused 1 '^[^%]*more than downtime. allows' ctl vm migrate $name n1
+names_slowdown() { ctl vm migrate $name n1 --plan 2>&1 | grep 'slowdown of .* would also do, but is not allowed'; }
 until_true "the plan names the forbidden slowdown" names_slowdown
-done_ ctl vm set $name max_slowdown=default
-
-note "a drain"
-plans_slowdown() { ctl vm migrate $name "$1" --plan 2>&1 | grep 'slowed down by .* in stalls of'; }
-until_true "the plan names the slowdown" plans_slowdown n2
-done_ ctl vm set $name owners=n1,n2
-before=$(ticks $name)
-done_ ctl node drain n1
-until_true "it ticks on n2" ticked_on $name n2 "$before"
-done_ ctl node resume n1
-has "the history" 'slowed down by up to ([1-8][0-9]|90) % for .*, in stalls of up to' \
-	"$(ctl operation list --json | field '[o["text"] for o in d if o["kind"] == "live"][-1]')"
 
 note "the VM's limits hold"
 done_ ctl vm set $name max_slowdown=10%
@@ -68,12 +58,28 @@ done_ ctl node resume n2
 equal "its boot after the deadline" "$one_boot" "$(boot $name)"
 done_ ctl vm stop $name --force
 
+note "a drain"
+# This guest writes less when it is slowed down, but also when the machine is busy. So it writes five times as fast.
+name=yielding yielding="tick.dirty_mb_s=120 tick.wss_mb=48 tick.by_cpu=1"
+guest_mib=160 guest_options=$yielding add_on $name n1
+one_boot=$(boot $name)
+until_true "the plan names the slowdown" plans_slowdown n2
+done_ ctl vm set $name owners=n1,n2
+before=$(ticks $name)
+done_ ctl node drain n1
+until_true "it ticks on n2" ticked_on $name n2 "$before"
+done_ ctl node resume n1
+has "the history" 'slowed down by up to ([1-8][0-9]|90) % for .*, in stalls of up to' \
+	"$(ctl operation list --json | field '[o["text"] for o in d if o["kind"] == "live"][-1]')"
+equal "its boot after the drain" "$one_boot" "$(boot $name)"
+done_ ctl vm stop $name --force
+
 note "a guest with a local disk is slowed down in its only try"
 name=slowed-local disk=/var/lib/slowed-local.raw
 guests+=("$name")
 done_ lab exec n1 truncate -s 8M $disk
 done_ ctl_on n1 vm add - --stopped < <(
-	lab guest $name 160 "tick.dirty_mb_s=72 tick.wss_mb=48 tick.by_cpu=1" |
+	lab guest $name 160 "$yielding" |
 		sed "/<serial/i <disk type='file'><driver type='raw' cache='none'/><source file='$disk'/><target dev='vdb'/></disk>"
 )
 done_ ctl vm set $name prefer=n1
