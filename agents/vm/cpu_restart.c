@@ -205,11 +205,12 @@ static bool restart(struct request *request, struct libvirt_connection *link,
 		  await_return(agent, life, begun_ms + RESTART_MS);
 	atomic_store(&agent->cpu_restart.back_by_ms, 0);
 	status_cpu_order_take(STATUS_DIR);
+	/* The daemon would repeat a quick failure, and so restart libvirtd again and again. */
 	if (!is_back)
-		outcome_set(ret, OUTCOME_FAILED,
+		outcome_set(ret, OUTCOME_REFUSED,
 			    NEEDS_RESTART "that failed: see systemctl status libvirtd" USE_QUICK);
 	else if (guest_needs_restart(request, link, told))
-		outcome_set(ret, OUTCOME_FAILED,
+		outcome_set(ret, OUTCOME_REFUSED,
 			    NEEDS_RESTART "the restart changed nothing: check that systemctl cat "
 			    "libvirtd shows clusterd-libvirt-repair" USE_QUICK);
 	else

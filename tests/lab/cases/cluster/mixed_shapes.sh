@@ -159,5 +159,6 @@ ticks_on masked
 note "a restart that changes nothing fails the migration, and the guest runs on"
 lab exec $newer mount --bind /bin/true "$(sed -n 's/^LAB_BUILD=//p' "$lab_dir/settings")/agents/clusterd-libvirt-repair"
 refused 1 'restart changed nothing.*--quick' ctl vm migrate intel $older --live
+equal "the restarts in vain" $((restarts + 1)) "$(restarts_on $newer)"
 ticks_on intel
 done_ ctl vm migrate intel $older --quick
