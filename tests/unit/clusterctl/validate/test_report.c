@@ -414,6 +414,7 @@ static void test_command(void)
 		/* What loads the network is only done when somebody wants it. */
 		{ .line = "validate network --speed",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
+			      { "{\"do\":\"settings\"}", { OK("[]") } },
 			      { "{\"do\":\"links\"}", { OK("[]") } },
 			      { "{\"do\":\"ports\"}", { OK("[]") } },
 			      { "{\"do\":\"echo\"}", { OK("[]") } },
@@ -422,6 +423,7 @@ static void test_command(void)
 		  .out = "n1 to n2: 1100 MiB/s\n" },
 		{ .line = "validate network",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
+			      { "{\"do\":\"settings\"}", { OK("[]") } },
 			      { "{\"do\":\"links\"}", { OK("[]") } },
 			      { "{\"do\":\"ports\"}", { OK("[]") } },
 			      { "{\"do\":\"echo\"}", { OK("[]") } },
@@ -430,6 +432,7 @@ static void test_command(void)
 		/* What was found is told, also where the page cannot be written. */
 		{ .line = "validate network --html /nowhere/page.html",
 		  .script = { { "{\"do\":\"nodes\"}", { OK(TWO) } },
+			      { "{\"do\":\"settings\"}", { OK("[]") } },
 			      { "{\"do\":\"links\"}", { OK("[]") } },
 			      { "{\"do\":\"ports\"}", { OK("[]") } },
 			      { "{\"do\":\"echo\"}", { OK("[]") } },
