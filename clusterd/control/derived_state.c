@@ -29,6 +29,7 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/start_queue.h"
 #include "clusterd/core/vm/stuck_move.h"
+#include "clusterd/core/volume/volume.h"
 #include "fence/lease.h"
 #include "messages/cluster.h"
 #include "messages/disk_move.h"
@@ -858,6 +859,19 @@ static bool is_not_resumed(const struct view_source *source, const Wire__Vm *vm)
 	       source->wall_ms >= vm->since_ms + RESUME_LONG_MS && !silent_owner(source, vm);
 }
 
+/* QEMU opens the disks again by their paths when it resumes a guest that has arrived. */
+static void say_not_resumed(const struct state *state, const Wire__Vm *vm, char *ret_detail,
+			    size_t size)
+{
+	const char *volume = volume_unmarked_on_owner(state, vm, NULL);
+	const char *owner = derived_name(state, vm->owner);
+
+	if (volume)
+		snprintf(ret_detail, size, MSG_STUCK_ARRIVED_UNMARKED, owner, volume);
+	else
+		snprintf(ret_detail, size, MSG_VM_NOT_RESUMED, owner);
+}
+
 static void say_snapshot_work(const Wire__Vm *vm, char *ret_detail, size_t size)
 {
 	const Wire__VmSnapshot *snapshot = snapshots_unfinished(vm);
@@ -947,8 +961,7 @@ void derived_vm_detail(const struct view_source *source, const Wire__Vm *vm, cha
 		return;
 	}
 	if (is_not_resumed(source, vm)) {
-		snprintf(ret_detail, size, MSG_VM_NOT_RESUMED,
-			 derived_name(source->state, vm->owner));
+		say_not_resumed(source->state, vm, ret_detail, size);
 		return;
 	}
 	if (paused_disk_has_moved(vm)) {

@@ -52,7 +52,8 @@ const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *
 	const Wire__NodeFacts *facts = owner ? owner->facts : NULL;
 	const Wire__Essence *runs = vm_in_force(vm);
 
-	if (!facts || !facts->n_unmarked_volumes || !runs || vm->phase != WIRE__VM__PHASE__RUN)
+	if (!facts || !facts->n_unmarked_volumes || !runs ||
+	    (vm->phase != WIRE__VM__PHASE__RUN && vm->phase != WIRE__VM__PHASE__RESUMING))
 		return NULL;
 	for (size_t i = 0; i < runs->n_disks; i++) {
 		const Wire__Disk *disk = runs->disks[i];

@@ -26,7 +26,8 @@ bool volume_is_reached(const struct state *state, const Wire__Volume *volume, ui
 /* Whether they say that its directory lacks the mark or, for a backup store, the mount. */
 bool volume_is_unmarked_on(const Wire__Volume *volume, const Wire__NodeFacts *facts);
 /*
- * The name of a volume with a disk of the running VM, whose mark its node lacks; NULL: none.
+ * The name of a volume whose mark the VM's node lacks, with a disk of the VM, which runs there or
+ * is about to be resumed; NULL: none.
  * target: only that disk counts; NULL: all do.
  */
 const char *volume_unmarked_on_owner(const struct state *state, const Wire__Vm *vm,

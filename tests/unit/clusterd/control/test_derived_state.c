@@ -263,6 +263,45 @@ static void test_vm_not_resumed(void)
 	core_free(core);
 }
 
+static void test_vm_arrived_without_mount(void)
+{
+	struct core *core = control_fixture_core(0, 0);
+	struct view_source source = control_fixture_source(core);
+	Wire__Node node = *state_node(source.state, 1);
+	Wire__NodeFacts facts = WIRE__NODE_FACTS__INIT;
+	Wire__Disk disk = WIRE__DISK__INIT, *disks = &disk;
+	Wire__Essence essence = WIRE__ESSENCE__INIT;
+	Wire__Volume volume = WIRE__VOLUME__INIT;
+	char detail[JUDGE_WHY_SIZE];
+	Wire__Vm vm = WIRE__VM__INIT;
+
+	source.standing.open = true;
+	source.standing.members = source.standing.ring = source.standing.ready = 3;
+	volume.id = 9;
+	volume.name = (char *)"second";
+	volume.target = (char *)"/second";
+	control_fixture_load(core, WIRE__TABLE__TABLE_VOLUME, volume.id, &volume.base);
+	facts.agent_ok = true;
+	facts.unmarked_volumes = &volume.name;
+	facts.n_unmarked_volumes = 1;
+	node.facts = &facts;
+	control_fixture_load(core, WIRE__TABLE__TABLE_NODE, 1, &node.base);
+	disk.source = (char *)"/second/a.raw";
+	essence.disks = &disks;
+	essence.n_disks = 1;
+	vm.essence = &essence;
+	vm.phase = WIRE__VM__PHASE__RESUMING;
+	vm.owner = vm.to = 1;
+	vm.since_ms = source.wall_ms;
+	source.wall_ms += 10000;
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_STUCK_ARRIVED_UNMARKED));
+	disk.source = (char *)"/elsewhere/a.raw";
+	derived_vm_detail(&source, &vm, detail, sizeof(detail));
+	CU_ASSERT_TRUE(message_is(detail, MSG_VM_NOT_RESUMED));
+	core_free(core);
+}
+
 static void test_vm_source_is_mute(void)
 {
 	struct core *core = control_fixture_core(0, 0);
@@ -829,7 +868,8 @@ static void test_vm_turn(void)
 
 UNIT_MAIN("clusterd/control/derived_state", { "vm last known", test_vm_last_known },
 	  { "vm between", test_vm_between }, { "vm disk has moved", test_vm_disk_has_moved },
-	  { "vm not resumed", test_vm_not_resumed }, { "vm waits", test_vm_waits },
+	  { "vm not resumed", test_vm_not_resumed },
+	  { "a VM that has arrived without its mount", test_vm_arrived_without_mount }, { "vm waits", test_vm_waits },
 	  { "vm turn", test_vm_turn }, { "vm sought", test_vm_sought },
 	  { "node unseen", test_node_unseen },
 	  { "node unheard", test_node_unheard }, { "vm state", test_vm_state },

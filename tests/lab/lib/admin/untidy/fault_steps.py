@@ -64,6 +64,13 @@ class MountGoes(LibvirtStops):
         args = super().draw(chance, look, number)
         return args and {**args, "words": [chance.choice(["second"] * 3 + ["store"])]}
 
+    def do(self, world: UntidyWorld, before: UntidyLook, with_plan: bool) -> None:
+        """With once_open, which only a replay gives, the mount goes when a QEMU of the node has opened an image on it."""
+        if self.args.get("once_open"):
+            is_open = f"ls -l /proc/[0-9]*/fd 2>&1 | grep -q '{world.place / self.given[0]}/.*[.]raw$'"
+            world.wait_for("an image is open", lambda: not world.near.execute(self.args["node"], "sh", "-c", is_open).returncode)
+        super().do(world, before, with_plan)
+
 
 class FirewallRejects(LibvirtStops):
     command, weight, fault = "migration ports are rejected", 4, faults.PortsAreRejected

@@ -143,10 +143,16 @@ class UntidyWorld(World):
         self.give_way(faults)
         return bool(faults)
 
+    def arrived_without_mount(self) -> list[dict]:
+        """The VMs whose destination has lost its mount at the end of their migration, if the cluster says so: a known limit."""
+        return [vm for vm in quietly(lambda: self.near.ask(do="vms")) or ()
+                if vm["phase"] == "resuming" and "is no longer mounted there" in vm["detail"]]
+
     def guests_go_on(self) -> None:
         """A repair must not hide that a missing mount has paused a guest."""
+        excused = {vm["name"] for vm in self.arrived_without_mount()}
         for guest in self.near.running() if not self.troubles()["full"] else ():
-            if guest.state == "paused" and guest.name in self.running and any(
+            if guest.state == "paused" and guest.name in self.running - excused and any(
                     isinstance(fault, MountIsMissing) and fault.node == guest.node for fault in self.faults):
                 raise Finding("running", f"{guest.name} is paused on {guest.node}, which lacks a mount", guest.name)
 
@@ -157,8 +163,9 @@ class UntidyWorld(World):
 
         def watch() -> None:
             while not is_over.wait(HELD_UP_S):
-                if faults := [fault for name in self.subjects for fault in self.holding_up(name) if fault.is_mute]:
-                    self.give_way(faults)
+                stuck_on = {vm["owner_name"] for vm in self.arrived_without_mount()}
+                self.give_way([fault for name in self.subjects for fault in self.holding_up(name) if fault.is_mute]
+                              + [fault for fault in self.faults if isinstance(fault, MountIsMissing) and fault.node in stuck_on])
 
         watcher = threading.Thread(target=watch, daemon=True)
         watcher.start()
