@@ -289,6 +289,20 @@ static bool guest_has_process(const struct guest *guest)
 	return qemu_process_find(guest->uuid, &pid) == 0;
 }
 
+/*
+ * Below a missing mount the node would claim the first copy of the TPM state. Its changes would go
+ * to its own disk, and later to a copy on the volume that is not the latest.
+ */
+static bool has_tpm_volume(struct request *request, const char *xml, char *ret_why, size_t size)
+{
+	_cleanup_(freep) char *directory = tpm_directory_in(xml);
+
+	if (!directory || !vm_facts_lacks_mark(request->agent, directory))
+		return true;
+	snprintf(ret_why, size, VM_LACKS_MARK, "the TPM state");
+	return false;
+}
+
 /* False: answered. */
 static bool fetch_tpm(struct request *request, struct libvirt_connection *link, struct buf *xml)
 {
@@ -304,8 +318,9 @@ static bool fetch_tpm(struct request *request, struct libvirt_connection *link, 
 		tpm_settle_text(xml, uuid, (const char *const *)start->shared_paths,
 				start->n_shared_paths);
 	if (strstr(buf_str(xml), TPM_NAMESPACE)
-		    ? tpm_keeper_before_start(uuid, buf_str(xml), start->elsewhere, why,
-					      sizeof(why)) == 0
+		    ? has_tpm_volume(request, buf_str(xml), why, sizeof(why)) &&
+			      tpm_keeper_before_start(uuid, buf_str(xml), start->elsewhere, why,
+						      sizeof(why)) == 0
 		    : !start->copy_tpm || !start->elsewhere)
 		return true;
 	request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED, why, NULL);
@@ -619,8 +634,9 @@ static void run_retry(struct request *request, struct libvirt_connection *link)
 }
 
 /* The guest may have come with the state of its TPM, which this node keeps from now on. */
-static void resume_with_tpm(virConnectPtr conn, const char *uuid, struct outcome *ret)
+static void resume_with_tpm(virConnectPtr conn, struct request *request, struct outcome *ret)
 {
+	const char *uuid = request->guest->uuid;
 	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
 	_cleanup_(freep) char *xml = NULL;
 	int r = connection_domain(conn, uuid, &domain);
@@ -630,7 +646,8 @@ static void resume_with_tpm(virConnectPtr conn, const char *uuid, struct outcome
 		xml = virDomainGetXMLDesc(domain, 0);
 	if (!xml && r != -ENOENT) {
 		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
-	} else if (xml && tpm_keeper_before_resume(uuid, xml, why, sizeof(why)) < 0) {
+	} else if (xml && (!has_tpm_volume(request, xml, why, sizeof(why)) ||
+			   tpm_keeper_before_resume(uuid, xml, why, sizeof(why)) < 0)) {
 		fprintf(stderr, "agent kind=vm not-resumed uuid=%s reason=\"%s\"\n", uuid, why);
 		outcome_set(ret, OUTCOME_FAILED, "%.600s", why);
 	} else {
@@ -640,10 +657,19 @@ static void resume_with_tpm(virConnectPtr conn, const char *uuid, struct outcome
 
 void vm_do_resume(struct request *request, struct libvirt_connection *link)
 {
-	if (request->body->resume->retry)
+	struct outcome outcome;
+	char why[VM_WHY_SIZE];
+	virConnectPtr conn;
+
+	if (request->body->resume->retry) {
 		run_retry(request, link);
+		return;
+	}
+	if (agent_connect(request->agent, link, &conn, why) < 0)
+		outcome_set(&outcome, OUTCOME_FAILED, "%s", why);
 	else
-		do_simply(request, link, resume_with_tpm);
+		resume_with_tpm(conn, request, &outcome);
+	lifecycle_request_finish(request, link, &outcome);
 }
 
 static void guest_change(virConnectPtr conn, struct request *request, struct outcome *ret)
