@@ -83,6 +83,16 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/outside/apply_notify.c \
 	%D%/outside/outside.c \
 	%D%/outside/outside.h \
+	%D%/overlap/cluster_rules.c \
+	%D%/overlap/cluster_rules.def \
+	%D%/overlap/cluster_work.def \
+	%D%/overlap/compile.def \
+	%D%/overlap/rows.h \
+	%D%/overlap/vm_rules.c \
+	%D%/overlap/vm_rules.def \
+	%D%/overlap/vm_work.c \
+	%D%/overlap/vm_work.def \
+	%D%/overlap/work.h \
 	%D%/reconcile_queue.c \
 	%D%/reconcile_queue.h \
 	%D%/requests.c \
@@ -576,3 +586,4 @@ unit_tests += tests/unit/clusterd/core/volume/test_stranded
 tests_unit_clusterd_core_volume_test_stranded_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/keys/test_rekey
 tests_unit_clusterd_core_keys_test_rekey_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/overlap/test_vm_rules

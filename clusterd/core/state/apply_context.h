@@ -371,6 +371,7 @@ bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm);
 
 /* apply_hotplug.c: refuses while the VM's hardware is being changed, or its snapshots are. */
 bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm);
+uint64_t apply_vm_change_operation(const Wire__Vm *vm);
 /* The owner reports how the change went. */
 void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *report);
 /* The change is not asked for any more; what became of it in the guest is unknown. */

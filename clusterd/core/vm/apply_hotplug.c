@@ -34,7 +34,7 @@ enum { BOTH_MAX = WIRE_RECORD_MAX - 4096 };
 #define CATCH_UP_STEP (UINT64_C(1) << 52)
 
 /* Each step of a catch-up has an action_op of its own, which tells their reports apart. */
-static uint64_t change_operation(const Wire__Vm *vm)
+uint64_t apply_vm_change_operation(const Wire__Vm *vm)
 {
 	return vm->change && vm->change->at_once ? vm->op : vm->action_op;
 }
@@ -44,7 +44,7 @@ bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm)
 	if (vm->action != WIRE__VM__ACTION__CHANGE)
 		return apply_snapshots_idle(apply, vm);
 	apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_HARDWARE_BUSY, vm->name,
-		     (unsigned long long)change_operation(vm));
+		     (unsigned long long)apply_vm_change_operation(vm));
 	return false;
 }
 

@@ -99,13 +99,16 @@ bool snapshots_are_busy(const Wire__Vm *vm)
 	       (snapshot && snapshot->state != SNAPSHOT_STATE(MERGING));
 }
 
+bool snapshots_yield_to_drain(const Wire__Node *owner, const Wire__Vm *vm)
+{
+	return owner && owner->drain &&
+	       (vm->drain != WIRE__VM__DRAIN__LEAVE || owner->drain->shutdown);
+}
+
 bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm)
 {
-	const Wire__Node *owner = state_node(state, vm->owner);
-
 	return state_cluster(state)->halt ||
-	       (owner && owner->drain &&
-		(vm->drain != WIRE__VM__DRAIN__LEAVE || owner->drain->shutdown));
+	       snapshots_yield_to_drain(state_node(state, vm->owner), vm);
 }
 
 const char *snapshots_obstacle(const struct state *state, const Wire__Vm *vm, char *room,

@@ -57,6 +57,8 @@ uint64_t snapshots_digest(const Wire__Vm *vm);
 bool snapshots_are_busy(const Wire__Vm *vm);
 /* The record and libvirt may name different images, and the record is right. */
 bool snapshots_are_switching(const Wire__Vm *vm);
+/* The VM is to leave its node, which may be NULL, because that is being drained. */
+bool snapshots_yield_to_drain(const Wire__Node *owner, const Wire__Vm *vm);
 /* The VM is to leave its node, or to stop with the cluster: a merge must not hold that up. */
 bool snapshots_must_yield(const struct state *state, const Wire__Vm *vm);
 /*
