@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/cluster/choose_voters.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
@@ -184,13 +185,13 @@ static uint64_t nodes_without_restore(const struct drain *drain, const Wire__Vm 
  * The VM runs on the node and has no other operation, except a queued live migration once time is
  * up.
  */
-static bool is_settled(const struct drain *drain, const Wire__Vm *vm)
+static bool is_settled(const struct state *state, const struct drain *drain, const Wire__Vm *vm)
 {
+	bool is_late = drain->stage == DRAIN_QUICK && vm->queued &&
+		       vm->queued->how == WIRE__VM_MOVE__HOW__LIVE;
+
 	return vm->owner == drain->node->id && vm->phase == WIRE__VM__PHASE__RUN &&
-	       vm->n_maybe == 1 && vm->wanted != WIRE__VM__WANTED__STOPPED &&
-	       vm->action == WIRE__VM__ACTION__NO_ACTION &&
-	       (!vm->queued || (drain->stage == DRAIN_QUICK &&
-				vm->queued->how == WIRE__VM_MOVE__HOW__LIVE));
+	       !vm_work_against(state, vm, VM_ASK_DRAIN, is_late ? WORK_QUEUED : 0);
 }
 
 /*
@@ -302,7 +303,7 @@ static void drain_check_vm(struct core *core, struct drain *drain, const Wire__V
 	if (vm->unmanaged) {
 		snprintf(why, sizeof(why), MSG_VM_IS_UNMANAGED, vm->name);
 		drain_cannot_move(core, drain, vm, why, update);
-	} else if (!is_settled(drain, vm)) {
+	} else if (!is_settled(core->state, drain, vm)) {
 		drain->busy++;
 		leader_save_overdue(core, vm, update);
 	} else if (vm->drain == WIRE__VM__DRAIN__LEAVE) {
@@ -348,7 +349,7 @@ static void share_tries(struct core *core, const struct drain *drain, const Wire
 		all.next_ms = one->next_ms > all.next_ms ? one->next_ms : all.next_ms;
 		all.tried |= one->tried;
 		all.held |= !group[i]->unmanaged && !drain_leaves(drain->node, group[i]) &&
-			    !is_settled(drain, group[i]);
+			    !is_settled(core->state, drain, group[i]);
 	}
 	/* A machine that is about to go off must shut down what cannot leave, whoever is busy. */
 	all.held &= !drain->node->drain->shutdown || drain->stage != DRAIN_QUICK;

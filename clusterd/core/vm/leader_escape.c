@@ -4,16 +4,17 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/record.h"
 
 /* A migration that cannot succeed slows its guest each time. */
 enum { AFTER_FAILURE_MS = 300000 };
 
-static bool may_go_live(const Wire__Vm *vm)
+static bool may_go_live(const struct state *state, const Wire__Vm *vm)
 {
-	return vm->phase == WIRE__VM__PHASE__RUN && vm->n_maybe == 1 && !vm->op &&
-	       vm->action == WIRE__VM__ACTION__NO_ACTION && vm_may_escape(vm);
+	return vm->phase == WIRE__VM__PHASE__RUN && vm_may_escape(vm) &&
+	       !vm_work_against(state, vm, VM_ASK_ESCAPE, 0);
 }
 
 /* These nodes, except those to which a migration has just failed or was cancelled. */
@@ -59,7 +60,7 @@ void leader_send_away(struct core *core, const Wire__Node *node, leader_targets_
 	for (size_t i = 0; i < all; i++) {
 		const Wire__Vm *vm = state_at(core->state, WIRE__TABLE__TABLE_VM, i);
 		_cleanup_(buf_free) struct buf who = { 0 };
-		bool leaves = vm->owner == node->id && may_go_live(vm);
+		bool leaves = vm->owner == node->id && may_go_live(core->state, vm);
 		uint64_t to = leaves ? untried_nodes(core, vm, targets(core, vm, &who)) : 0;
 
 		if (to && (to & place_movable(core->state, core->standing.ready_nodes, vm)))

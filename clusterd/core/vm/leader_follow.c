@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/vm/follow.h"
 #include "clusterd/core/volume/stale_image.h"
@@ -25,8 +26,8 @@ static void propose_follow(struct core *core, const Wire__Operation *op, const W
 	Wire__VmMove move = WIRE__VM_MOVE__INIT;
 	char why[1200];
 
-	if (vm->queued || vm->action != WIRE__VM__ACTION__NO_ACTION || vm->n_maybe != 1 ||
-	    !leader_acts(core, vm->owner) ||
+	if (vm->phase != WIRE__VM__PHASE__RUN || !leader_acts(core, vm->owner) ||
+	    vm_work_against(core->state, vm, VM_ASK_FOLLOW, 0) ||
 	    !place_fits(core->state, &core->loads, core->standing.ready_nodes, vm, op->to, why,
 			sizeof(why)))
 		return;
