@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "clusterd/core/maintain/maintenance.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/trouble/guest_state.h"
 #include "clusterd/core/vm/migration_network.h"
@@ -41,36 +42,23 @@ const char *arbiter_format_left(char *room, uint64_t ms)
 
 /* ---- the brake ---- */
 
-static bool is_being_patched(const struct state *state)
-{
-	const Wire__Maintenance *run = maintenance_of(state);
-
-	return !maintenance_is_over(run) && maintenance_count(run, TURN(PREPARING), TURN(DONE));
-}
-
 Wire__Unrest__Kind arbiter_unrest(const struct state *state)
 {
-	const Wire__Cluster *cluster = state_cluster(state);
-	bool drains = false;
-
-	if (cluster->halt)
+	/* With the clock at 0, fencing counts as suspended until its end is on record. */
+	switch (cluster_work_against(state, 0, CLUSTER_ASK_BALANCE, 0)) {
+	case 0:
+		return UNREST(NONE);
+	case CLUSTER_HALT:
 		return UNREST(STOP);
-	if (is_being_patched(state))
+	case CLUSTER_INCIDENT:
+		return UNREST(INCIDENT);
+	case CLUSTER_DRAIN:
+		return UNREST(DRAIN);
+	case CLUSTER_DISARM:
+		return UNREST(DISARMED);
+	default:
 		return UNREST(PATCHING);
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_INCIDENT); i++) {
-		const Wire__Incident *incident = state_at(state, WIRE__TABLE__TABLE_INCIDENT, i);
-
-		/* An empty node that was shut down on purpose may stay away for months. */
-		if (incident->end == WIRE__INCIDENT__END__OPEN &&
-		    (incident->n_vms || !incident->excused))
-			return UNREST(INCIDENT);
 	}
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
-
-		drains |= node->drain != NULL;
-	}
-	return drains ? UNREST(DRAIN) : cluster->disarm ? UNREST(DISARMED) : UNREST(NONE);
 }
 
 uint64_t arbiter_pause_left_ms(const struct state *state, uint64_t clock_ms)
@@ -277,7 +265,7 @@ void arbiter_note_move(Wire__Vm *vm, uint64_t clock_ms)
 	record_message((ProtobufCMessage **)&vm->relieved, &relieved.base);
 }
 
-static const char *vm_is_unavailable(const Wire__Vm *vm)
+static const char *vm_is_unavailable(const struct state *state, const Wire__Vm *vm)
 {
 	if (vm->no_balance)
 		return MSG_ARBITER_VM_NO_BALANCE;
@@ -285,9 +273,9 @@ static const char *vm_is_unavailable(const Wire__Vm *vm)
 		return vm->unmanaged ? MSG_ARBITER_VM_UNMANAGED : MSG_ARBITER_VM_NO_HA;
 	if (vm->drain != WIRE__VM__DRAIN__LIVE)
 		return MSG_ARBITER_VM_NOT_LIVE;
-	if (vm->phase != WIRE__VM__PHASE__RUN || vm->n_maybe != 1 || vm->op || vm->parked ||
-	    vm->action != WIRE__VM__ACTION__NO_ACTION || snapshots_are_busy(vm) ||
-	    (vm->backup && vm->backup->job))
+	/* A VM that is to stop has its own reason below. */
+	if (vm->phase != WIRE__VM__PHASE__RUN ||
+	    vm_work_against(state, vm, VM_ASK_BALANCE, WORK_STOP_DUE))
 		return MSG_ARBITER_VM_BUSY;
 	if (vm->wanted != WIRE__VM__WANTED__RUNNING || vm->seen == WIRE__VM__SEEN__SUSPENDED ||
 	    guest_state_is_own(vm) || vm->freeze ||
@@ -301,7 +289,7 @@ const char *arbiter_vm_stays(const struct state *state, uint64_t clock_ms, const
 {
 	struct offload_past past = past_of(vm);
 	uint64_t rests_ms = offload_rests_ms(&past, clock_ms), held_ms = 0;
-	const char *why = vm_is_unavailable(vm);
+	const char *why = vm_is_unavailable(state, vm);
 	char left[TEXT_QUANTITY_SIZE];
 
 	if (vm->held_on == vm->owner)
