@@ -105,7 +105,8 @@ bool view_guest_hangs(const struct view_source *source, const Wire__Vm *vm, char
 		snprintf(ret_text, size, "%s", freeze);
 		return true;
 	}
-	if (ladder_trouble(vm)->state != WIRE__TROUBLE__STATE__HUNG || !ladder_is_free(vm))
+	if (ladder_trouble(vm)->state != WIRE__TROUBLE__STATE__HUNG ||
+	    !ladder_is_free(source->state, vm))
 		return false;
 	ladder_say_next(vm, vm->seen == WIRE__VM__SEEN__SUSPENDED, &next);
 	snprintf(ret_text, size, MSG_VM_HANGS, derived_name(source->state, vm->owner),

@@ -104,7 +104,8 @@ static bool climb(struct apply *apply, Wire__Vm *vm, const Wire__GuestReport *re
 {
 	enum rung rung = ladder_next(vm, &vm->trouble->climbed);
 
-	if (vm->trouble->state != TROUBLE(HUNG) || rung == RUNG_NONE || !ladder_is_free(vm))
+	if (vm->trouble->state != TROUBLE(HUNG) || rung == RUNG_NONE ||
+	    !ladder_is_free(apply->state, vm))
 		return false;
 	/* The ladder may have been set anew since: a report of a capture resets no guest. */
 	if ((rung == RUNG_CAPTURE) != (report->text[0] != '\0'))
@@ -125,7 +126,7 @@ static bool note_hang(struct apply *apply, Wire__Vm *vm, bool by_watchdog)
 	_cleanup_(buf_free) struct buf next = { 0 };
 	Wire__Trouble *trouble = vm->trouble;
 
-	if (!ladder_is_free(vm) || trouble->state == TROUBLE(HUNG) ||
+	if (!ladder_is_free(apply->state, vm) || trouble->state == TROUBLE(HUNG) ||
 	    (!by_watchdog && trouble->state != TROUBLE(WELL)))
 		return false;
 	trouble->state = TROUBLE(HUNG);

@@ -119,7 +119,7 @@ static Wire__GuestReport__What due_report(const struct vm_context *context)
 		return SAYS(FIRED_AND_ACTED);
 	if (state == TROUBLE(WELL) && pulse->kind == PULSE(CLOSED) && !has_fired_anew(context))
 		return SAYS(CLOSED);
-	if (!ladder_is_free(context->vm))
+	if (!ladder_is_free(context->core->state, context->vm))
 		return SAYS(NONE);
 	if (state == TROUBLE(HUNG))
 		return due_while_hung(context);
@@ -222,7 +222,8 @@ bool exec_trouble(struct vm_context *context)
 		return true;
 	if (!ladder_is_watched(vm))
 		return false;
-	if (ladder_trouble(vm)->state == TROUBLE(HUNG) && ladder_is_free(vm) &&
+	if (ladder_trouble(vm)->state == TROUBLE(HUNG) &&
+	    ladder_is_free(context->core->state, vm) &&
 	    local->pulse.capture_for == capture_key(vm)) {
 		report_capture(context);
 		return false;

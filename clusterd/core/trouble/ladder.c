@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "clusterd/core/overlap/work.h"
 #include "messages/vm.h"
 
 static const char *const rung_words[] = {
@@ -78,11 +79,10 @@ enum rung ladder_next(const Wire__Vm *vm, uint32_t *ret_climbed)
 	return RUNG_NONE;
 }
 
-bool ladder_is_free(const Wire__Vm *vm)
+bool ladder_is_free(const struct state *state, const Wire__Vm *vm)
 {
 	return vm->phase == WIRE__VM__PHASE__RUN && vm->wanted == WIRE__VM__WANTED__RUNNING &&
-	       !vm->unmanaged && !vm->op && !vm->unpause &&
-	       vm->action == WIRE__VM__ACTION__NO_ACTION;
+	       !vm->unpause && !vm_work_against(state, vm, VM_ASK_RECOVER, 0);
 }
 
 const char *ladder_sign(const Wire__Vm *vm)

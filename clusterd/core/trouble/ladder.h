@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
-#include "wire/schema.pb-c.h"
+#include "clusterd/core/state/state.h"
 
 enum {
 	LADDER_RUNGS_MAX = 8,
@@ -53,7 +53,7 @@ const Wire__Trouble *ladder_trouble(const Wire__Vm *vm);
  */
 enum rung ladder_next(const Wire__Vm *vm, uint32_t *ret_climbed);
 /* No operation has a claim on the VM, and it is to run. */
-bool ladder_is_free(const Wire__Vm *vm);
+bool ladder_is_free(const struct state *state, const Wire__Vm *vm);
 
 /* The sign of the last hang, and the next rung, as messages. */
 const char *ladder_sign(const Wire__Vm *vm);
