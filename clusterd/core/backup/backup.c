@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/cluster/bare.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
@@ -191,26 +192,14 @@ bool backup_writes(const Wire__BackupJob *job)
 	return backup_is_at_work(job) && job->state != BACKUP_STATE(AFTER);
 }
 
-static bool running_vm_is_busy(const struct state *state, const Wire__Vm *vm)
-{
-	const Wire__Operation *op = vm->op ? state_operation(state, vm->op) : NULL;
-	const Wire__Node *owner = state_node(state, vm->owner);
-
-	return !owner || owner->state != WIRE__NODE__STATE__UP || vm->queued || vm->n_maybe != 1 ||
-	       vm->action != WIRE__VM__ACTION__NO_ACTION ||
-	       vm->wanted == WIRE__VM__WANTED__STOPPED || snapshots_must_yield(state, vm) ||
-	       (op && op->outcome == WIRE__OPERATION__OUTCOME__RUNNING);
-}
-
 bool backup_vm_is_busy(const struct state *state, const Wire__Vm *vm)
 {
-	if (state_cluster(state)->halt || snapshots_are_busy(vm))
-		return true;
-	if (vm->unmanaged || vm->phase == PHASE(FAILED) || vm->phase == PHASE(SAVED))
-		return false;
-	if (vm->phase == PHASE(OFF))
-		return vm->wanted != WIRE__VM__WANTED__STOPPED || vm->n_maybe;
-	return vm->phase != PHASE(RUN) || running_vm_is_busy(state, vm);
+	/* A job does not wait for an unmanaged VM: it fails, and says why. */
+	uint32_t ignored = vm->unmanaged ? ~(uint32_t)(WORK_HALT | WORK_IMAGES) : WORK_BACKUPS;
+	bool is_off = vm->phase == PHASE(OFF) && !vm->unmanaged;
+
+	return vm_work_against(state, vm, VM_ASK_BACKUP, ignored) ||
+	       (is_off && (vm->wanted != WIRE__VM__WANTED__STOPPED || vm->n_maybe));
 }
 
 static bool node_reaches_image(const struct state *state, const char *path, uint32_t node)
