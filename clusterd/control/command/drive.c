@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "domain/device/boot_order.h"
@@ -221,11 +222,11 @@ static bool takes_change_now(const struct state *state, const Wire__Vm *vm)
 {
 	const Wire__Node *owner = state_node(state, vm->owner);
 
+	/* A migration of the balancer gives way to the edit. */
 	return (vm->phase == WIRE__VM__PHASE__RUN || arbiter_has_vm(state, vm)) &&
-	       vm->wanted == WIRE__VM__WANTED__RUNNING &&
-	       vm->seen == WIRE__VM__SEEN__ACTIVE && vm->action == WIRE__VM__ACTION__NO_ACTION &&
-	       !vm->queued && !vm->unmanaged && owner && owner->state == WIRE__NODE__STATE__UP &&
-	       owner_changes_media(state, vm);
+	       vm->wanted == WIRE__VM__WANTED__RUNNING && vm->seen == WIRE__VM__SEEN__ACTIVE &&
+	       !vm_work_against(state, vm, VM_ASK_MEDIUM, WORK_MOVES) && owner &&
+	       owner->state == WIRE__NODE__STATE__UP && owner_changes_media(state, vm);
 }
 
 /* The first drive that gets a medium which drives_change() of the agent can insert. */
