@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/cluster/halt_deadline.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/overdue_stop.h"
 #include "clusterd/core/vm/start_order.h"
@@ -42,8 +43,8 @@ static void halt_stop_vm(struct core *core, const struct halting *halting, const
 	Wire__VmStep step = WIRE__VM_STEP__INIT;
 	char why[200];
 
-	if (halting->halt->save && halting->stage != HALT_FORCE && vm->n_maybe == 1 &&
-	    !snapshots_are_busy(vm))
+	if (halting->halt->save && halting->stage != HALT_FORCE &&
+	    !vm_work_against(core->state, vm, VM_ASK_SAVE, 0))
 		image = stale_image_place(core->state, vm, why, sizeof(why));
 	step.next = image ? WIRE__VM__PHASE__SAVING : WIRE__VM__PHASE__STOPPING;
 	step.image = image ? image : (char *)"";
@@ -94,9 +95,7 @@ static void halt_vm(struct core *core, struct halting *halting, const Wire__Vm *
 {
 	bool runs = vm->phase == WIRE__VM__PHASE__RUN, acts = leader_acts(core, vm->owner);
 	uint32_t away = holder_away(core, vm, update);
-	/* A change of its hardware, or work on a snapshot, is over soon. */
-	bool is_due = runs && acts && vm->action != WIRE__VM__ACTION__CHANGE &&
-		      vm->action != WIRE__VM__ACTION__SNAPSHOT;
+	bool is_due = runs && acts && !vm_work_against(core->state, vm, VM_ASK_HALT, 0);
 	char why[WIRE_TEXT_MAX];
 	enum way_on way = is_due ? leader_way_on(core, vm, why, sizeof(why), update) : WAY_ON_CLEAR;
 
