@@ -2,6 +2,7 @@
 /* The cluster's own backup is enabled or disabled, or has an outcome (cluster_backup.h). */
 #include "clusterd/core/backup/cluster_backup.h"
 #include "clusterd/core/keys/rekey.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/backup.h"
 
@@ -9,7 +10,7 @@ static void take_seal(struct apply *apply, const Wire__Setting *record)
 {
 	const uint64_t outcome = SET_CLUSTER_BACKUP_OUTCOME + 1;
 
-	if (!apply_rekey_rests(apply))
+	if (!apply_cluster_allows(apply, CLUSTER_ASK_KEYS))
 		return;
 	apply_put(apply, record);
 	if (state_get(apply->state, WIRE__TABLE__TABLE_SETTING, outcome))

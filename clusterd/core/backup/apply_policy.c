@@ -12,6 +12,7 @@
 #include "clusterd/core/backup/backup.h"
 #include "clusterd/core/backup/schedule.h"
 #include "clusterd/core/keys/rekey.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/apply_edit.h"
@@ -162,9 +163,9 @@ bool apply_vm_set_backup_skip(struct apply *apply, Wire__Vm *vm, const char *val
 		value = "";
 	if (*value && !skip_is_valid(apply, vm, value))
 		return false;
-	/* The point names the disks that its snapshot has left out. */
-	if (backup_reads(vm) && strcmp(vm->backup->skip, value) != 0)
-		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
+	if (vm->backup && strcmp(vm->backup->skip, value) != 0 &&
+	    !apply_vm_allows(apply, vm, VM_ASK_BACKUP_SKIP, 0))
+		return false;
 	record_text(&apply_backup_record(vm)->skip, value);
 	return true;
 }
@@ -201,7 +202,7 @@ void apply_backup_encrypt(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_KEYS_BACKUP_KEY_INVALID);
 		return;
 	}
-	if (!apply_rekey_rests(apply))
+	if (!apply_cluster_allows(apply, CLUSTER_ASK_KEYS))
 		return;
 	keys.exposed = n && before->exposed && (!*key || strcmp(before->keys[n - 1], key) == 0);
 	keys.keys = list;

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/keys/rekey.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/cluster.h"
@@ -90,7 +91,7 @@ bool apply_ring_may_add(struct apply *apply)
 {
 	_cleanup_(freep) char *missing = NULL;
 
-	if (!apply_rekey_rests(apply))
+	if (!apply_cluster_allows(apply, CLUSTER_ASK_MEMBERS))
 		return false;
 	if (!state_cluster(apply->state)->ring)
 		return true;
@@ -222,7 +223,7 @@ static bool may_change(struct apply *apply, const Wire__Node *node, char *const 
 				     i ? MSG_NODE_LINK_DROP_FIRST : MSG_NODE_READD);
 			return false;
 		}
-	return apply_rekey_rests(apply) && is_in_force(apply);
+	return apply_cluster_allows(apply, CLUSTER_ASK_MEMBERS) && is_in_force(apply);
 }
 
 bool apply_ring_set_links(struct apply *apply, Wire__Node *node, char *const *links, size_t n)

@@ -4,6 +4,7 @@
  * the first guest, and no other soak replaces it before it is cleaned: so whatever a soak has made
  * can be found, whenever its command dies. The first end counts, and freezes the figures.
  */
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/soak.h"
 #include "wire/soak.h"
@@ -14,10 +15,8 @@ static void begin_soak(struct apply *apply, Wire__Cluster *cluster, Wire__Soak s
 {
 	Wire__SoakFigures none = WIRE__SOAK_FIGURES__INIT;
 
-	if (cluster->soak && !cluster->soak->cleaned) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_SOAK_BUSY, cluster->soak->who);
+	if (!apply_cluster_allows(apply, CLUSTER_ASK_SOAK))
 		return;
-	}
 	soak.state = SOAK(RUNNING);
 	soak.cleaned = false;
 	soak.who = apply->command->who;

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/wrong_node.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/record.h"
 #include "messages/device_call.h"
@@ -106,8 +107,8 @@ static bool may_power_on(struct apply *apply, const Wire__Node *node)
 		  wrong_node_is_victim(apply->state, node)))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_DEVICE_CALL_NOT_PROVEN,
 			     node->name);
-	else if (disarm_left_ms(apply->state, apply->clock_ms))
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_DEVICE_CALL_DISARMED);
+	else if (!apply_cluster_allows(apply, CLUSTER_ASK_POWER_ON))
+		return false;
 	else if (apply_is_being_switched(apply, node))
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_DEVICE_CALL_BUSY, node->name);
 	else

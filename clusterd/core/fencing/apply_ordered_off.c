@@ -5,6 +5,7 @@
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/fencing/half_dead.h"
 #include "clusterd/core/fencing/ordered_off.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/cluster_clock.h"
 #include "clusterd/core/state/record.h"
@@ -65,8 +66,8 @@ static bool may_order(struct apply *apply, const Wire__Node *node, const Wire__F
 	else if (ordered_off_costs_quorum(apply->state, (uint32_t)node->id, nodes_up(apply->state)))
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_ORDERED_QUORUM,
 			     node->name);
-	else if (disarm_left_ms(apply->state, apply->clock_ms))
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_ORDERED_DISARMED);
+	else if (!apply_cluster_allows(apply, CLUSTER_ASK_FENCE))
+		return false;
 	else if (!fence)
 		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_ORDERED_NO_DEVICE,
 			     node->name, node->name);

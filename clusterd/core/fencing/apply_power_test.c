@@ -13,6 +13,7 @@
 #include "clusterd/core/fencing/proof.h"
 #include "clusterd/core/fencing/self_fence.h"
 #include "clusterd/core/maintain/maintenance.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/volume/resize.h"
@@ -153,16 +154,6 @@ static bool is_empty(struct apply *apply, const Wire__Node *node)
 
 static bool other_node_allows_test(struct apply *apply, const Wire__Node *other)
 {
-	if (other->rehearsal) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_POWER_TEST_OTHER_RUNS,
-			     other->name, (unsigned long long)other->rehearsal->op);
-		return false;
-	}
-	/* It is up, but may have been allowed to reboot. */
-	if (maintenance_has_work(maintenance_of(apply->state), (uint32_t)other->id)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_MAINTAIN_NODE_BUSY, other->name);
-		return false;
-	}
 	if (other->state == WIRE__NODE__STATE__UP)
 		return true;
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_OTHER_DOWN,
@@ -199,18 +190,6 @@ static bool others_are_well(struct apply *apply, const Wire__Node *node)
 		return both_could_win_witness(apply);
 	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_ONLY_VOTER,
 		     node->name);
-	return false;
-}
-
-static bool is_calm(struct apply *apply)
-{
-	if (state_cluster(apply->state)->halt) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_STOPPED);
-		return false;
-	}
-	if (!disarm_left_ms(apply->state, apply->clock_ms))
-		return true;
-	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_DISARMED);
 	return false;
 }
 
@@ -326,7 +305,9 @@ void apply_node_rehearse(struct apply *apply)
 	else if (node->id == apply->command->node)
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_POWER_TEST_OWN_NODE,
 			     node->name);
-	else if (is_calm(apply) && is_empty(apply, node) && others_are_well(apply, node) &&
+	else if (apply_cluster_allows_first(apply, CLUSTER_ASK_POWER_TEST) &&
+		 is_empty(apply, node) && apply_cluster_allows(apply, CLUSTER_ASK_POWER_TEST) &&
+		 others_are_well(apply, node) &&
 		 (by_device ? (fence = find_device(apply, node, asked->device)) != NULL
 			    : has_watchdog(apply, node)))
 		power_test_begin(apply, node, fence);

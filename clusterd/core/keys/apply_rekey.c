@@ -7,6 +7,7 @@
 #include "clusterd/core/backup/cluster_backup.h"
 #include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/outside/outside.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/apply_edit.h"
 #include "messages/keys.h"
@@ -14,11 +15,6 @@
 #include "wire/message.h"
 
 #define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
-
-bool apply_rekey_rests(struct apply *apply)
-{
-	return !rekey_is_running(apply->state) || REFUSED(BUSY, MSG_KEYS_REKEY_RUNS);
-}
 
 static bool add_member(struct apply *apply, Wire__Rekey *rekey, const Wire__Node *node)
 {
@@ -42,7 +38,7 @@ void apply_rekey_begin(struct apply *apply)
 	size_t n = state_count(apply->state, WIRE__TABLE__TABLE_NODE);
 	Wire__Setting record = WIRE__SETTING__INIT;
 
-	if (!apply_rekey_rests(apply))
+	if (!apply_cluster_allows(apply, CLUSTER_ASK_REKEY))
 		return;
 	rekey->members = mem_new_array(Wire__Rekey__Member *, n);
 	for (size_t i = 0; i < n; i++)

@@ -32,8 +32,6 @@ struct apply;
 
 /* apply_rekey.c: runs after each command, because a node may have been declared gone. */
 void apply_rekey_follow(struct apply *apply);
-/* False, with a verdict: a rekey is running. */
-bool apply_rekey_rests(struct apply *apply);
 
 /* Whether a rekey goes on without that node, which may be NULL. */
 bool rekey_gives_up(const Wire__Node *node);

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/maintain/maintenance.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/maintain.h"
 
@@ -69,8 +70,8 @@ static bool order_is_valid(struct apply *apply, const Wire__Maintenance *order)
 {
 	unsigned max = (unsigned)state_setting_number(apply->state, SET_PLACEMENT_LOSSES) ?: 1;
 
-	if (!maintenance_is_over(maintenance_of(apply->state)))
-		return REFUSED(WRONG_STATE, MSG_MAINTAIN_UNDER_WAY);
+	if (!apply_cluster_allows(apply, CLUSTER_ASK_PATCH))
+		return false;
 	if (!order || (order->packages && *order->run) ||
 	    (!order->packages && !*order->run && order->reboot != WIRE__MAINTENANCE__REBOOT__YES))
 		return REFUSED(INVALID, MSG_MAINTAIN_NO_WORK);
@@ -195,7 +196,8 @@ static char *find_obstacle(const struct state *state, const Wire__Maintenance *r
 		return mem_printf(MSG_MAINTAIN_INTERRUPTED, turn->tries);
 	if (turn->step != TURN(PATCHING) && !reboots)
 		return NULL;
-	if (state_cluster(state)->halt)
+	/* The node has waited for its jobs before it tries the step. */
+	if (cluster_work_against(state, 0, CLUSTER_ASK_PATCH_STEP, CLUSTER_JOB))
 		return mem_strdup(MSG_MAINTAIN_HALTED);
 	if (!is_empty(state, node))
 		return mem_printf(MSG_MAINTAIN_NOT_EMPTY, node->name);

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/job/job.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/record.h"
 #include "messages/maintain.h"
 
@@ -124,5 +125,8 @@ const Wire__Operation *maintenance_awaited_job(const struct state *state, const 
 		     (turn->step == TURN(REBOOTING) && node &&
 		      strcmp(turn->boot, node->kernel_boot_id) == 0);
 
-	return waits && !*turn->reason ? job_on_node(state, turn->node) : NULL;
+	if (!waits || *turn->reason ||
+	    !cluster_work_against(state, 0, CLUSTER_ASK_PATCH_STEP, ~(uint32_t)CLUSTER_JOB))
+		return NULL;
+	return job_on_node(state, turn->node);
 }
