@@ -120,16 +120,15 @@ static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *
 	const Wire__Volume *store = backup_store(apply->state, vm);
 	Wire__BackupJob *job;
 
-	if (backup_job(vm))
-		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_BACKUP))
+		return false;
 	if (!store)
 		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);
 	if (site_state(vm) == SITE_STATE(AWAY))
 		return apply_site_allows_start(apply, vm);
 	/* By its schedule it gets a job anyway, whose failure people are told of. */
-	if (!ask->due_ms && state_cluster(apply->state)->halt)
-		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
-	if (!ask->due_ms && !some_node_fits(apply, vm, store))
+	if (!ask->due_ms &&
+	    (!apply_vm_allows(apply, vm, VM_ASK_BACKUP, 0) || !some_node_fits(apply, vm, store)))
 		return false;
 	job = apply_backup_record(vm)->job = wire_new(&wire__backup_job__descriptor);
 	if (ask->due_ms && !ask->for_replica && ask->due_ms != vm->backup->served_ms) {
@@ -279,7 +278,7 @@ static bool step_take(struct apply *apply, Wire__Vm *vm, const Wire__BackupStep 
 	snapshot->backup = job->id;
 	snapshot->frozen = job->freeze;
 	if (rests ? take_resting(apply, vm, snapshot)
-		  : apply_snapshots_may_ask(apply, vm, step->digest) &&
+		  : apply_snapshots_may_ask(apply, vm, VM_ASK_SNAPSHOT, step->digest) &&
 			    apply_snapshots_take(apply, vm, snapshot)) {
 		job->node = step->node;
 		job->turns = 1;
@@ -321,7 +320,7 @@ static bool step_merge(struct apply *apply, Wire__Vm *vm)
 	/* A job that waits tries once to get an earlier one's snapshot out of its way. */
 	if (job && job->state == BACKUP_STATE(WAITING))
 		job->turns++;
-	if (apply_snapshots_may_ask(apply, vm, snapshots_digest(vm)) &&
+	if (apply_snapshots_may_ask(apply, vm, VM_ASK_MERGE, snapshots_digest(vm)) &&
 	    apply_snapshots_remove(apply, vm, spent))
 		return true;
 	why = take_refusal(apply);

@@ -320,9 +320,6 @@ void apply_former_drop(Wire__Vm *vm);
 /* All else in the record, and in the state, goes before the former definition. */
 void apply_former_settle(const struct apply *apply, Wire__Vm *vm);
 
-/* apply_wanted_state.c: may anything be asked of the VM's state? */
-bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm);
-
 /* carry/apply_carry.c: may the VM take its local disks to that node? Else refuses. */
 bool apply_carry_allowed(struct apply *apply, const Wire__Vm *vm, uint32_t to);
 /* plan: the operation that only asks how it would go, or 0. */
@@ -359,18 +356,13 @@ void apply_snapshots_follow(struct apply *apply, Wire__Vm *vm, const Wire__Essen
 void apply_snapshots_void(struct apply *apply, Wire__Vm *vm);
 /* The VM is being removed. */
 void apply_snapshots_forget(struct apply *apply, Wire__Vm *vm);
-/* snapshot/apply_ask.c: refuses while there is work on a snapshot. */
-bool apply_snapshots_idle(struct apply *apply, const Wire__Vm *vm);
-/* Do the VM's snapshots outlast this hardware, or a new name? */
+/* snapshot/apply_ask.c: do the VM's snapshots outlast this hardware, or a new name? */
 bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence);
 bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm);
-/* Are the images of a VM that is off as its record says, without a start? */
-bool apply_snapshots_allow_copy(struct apply *apply, const Wire__Vm *vm);
 /* Cancels a merge; false: there is none. Refuses nothing. */
 bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm);
 
-/* apply_hotplug.c: refuses while the VM's hardware is being changed, or its snapshots are. */
-bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm);
+/* apply_hotplug.c: the operation that is changing the VM's hardware. */
 uint64_t apply_vm_change_operation(const Wire__Vm *vm);
 /* The owner reports how the change went. */
 void apply_vm_changed(struct apply *apply, Wire__Vm *vm, const Wire__VmReport *report);

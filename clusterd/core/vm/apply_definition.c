@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/cluster/bare.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
@@ -370,14 +371,15 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_DEFINITION_STALE, vm->name);
 		return false;
 	}
-	if (vm->phase == WIRE__VM__PHASE__SAVED && apply_has(apply, FEATURE_SAVED_REFUSALS) &&
-	    !apply_vm_may_want(apply, vm))
+	/* The snapshot of a VM that is off is merged at its next start, with any definition. */
+	if (!apply_vm_allows(apply, vm, VM_ASK_EDIT,
+			     apply_vm_is_off(vm) ? WORK_BACKUP_SNAPSHOT : 0))
 		return false;
-	if (!essence || vm_phase_moving((enum vm_phase)vm->phase)) {
+	if (!essence) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_EDIT_MIGRATING, vm->name);
 		return false;
 	}
-	return apply_vm_unchanging(apply, vm) && apply_snapshots_allow(apply, vm, essence) &&
+	return apply_snapshots_allow(apply, vm, essence) &&
 	       definition_has_room(apply, vm, xml, essence) &&
 	       disks_free(apply, vm->name, essence) && macs_free(apply, vm, essence);
 }
@@ -695,7 +697,7 @@ void apply_vm_live(struct apply *apply)
 	if (!vm)
 		return;
 	/* During a hardware change the running definition is reported at the end. */
-	if (apply_vm_unchanging(apply, vm)) {
+	if (apply_vm_allows(apply, vm, VM_ASK_REPORT, 0)) {
 		apply_vm_runs_as(apply, vm, live);
 		/* A guest may catch up with its definition after the operation has failed. */
 		if (live->live && !vm->live && apply_has(apply, FEATURE_VM_APPLY))

@@ -15,6 +15,7 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
@@ -39,15 +40,6 @@ uint64_t apply_vm_change_operation(const Wire__Vm *vm)
 	return vm->change && vm->change->at_once ? vm->op : vm->action_op;
 }
 
-bool apply_vm_unchanging(struct apply *apply, const Wire__Vm *vm)
-{
-	if (vm->action != WIRE__VM__ACTION__CHANGE)
-		return apply_snapshots_idle(apply, vm);
-	apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_HARDWARE_BUSY, vm->name,
-		     (unsigned long long)apply_vm_change_operation(vm));
-	return false;
-}
-
 /* The VM must still be running, or off, as the proposer saw it. */
 static bool is_as_seen(struct apply *apply, const Wire__Vm *vm, const Wire__VmChange *change)
 {
@@ -60,9 +52,8 @@ static bool is_as_seen(struct apply *apply, const Wire__Vm *vm, const Wire__VmCh
 /* A running VM can be changed only if its owner can act and no other operation is under way. */
 static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 {
-	const Wire__Node *owner = state_node(apply->state, vm->owner);
-
-	if (!apply_vm_may_want(apply, vm) || apply_guest_state_refuses(apply, vm))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_HOTPLUG) ||
+	    apply_guest_state_refuses(apply, vm))
 		return false;
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||
 	    vm->seen == WIRE__VM__SEEN__SUSPENDED) {
@@ -71,16 +62,7 @@ static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 			     vm->name);
 		return false;
 	}
-	if (!owner || owner->state != WIRE__NODE__STATE__UP) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_HARDWARE_NODE_DOWN,
-			     vm->name, node_name(apply->state, vm->owner));
-		return false;
-	}
-	if (!vm->queued && vm->action == WIRE__VM__ACTION__NO_ACTION)
-		return true;
-	apply_refuse(apply, WIRE__VERDICT__CODE__BUSY,
-		     vm->queued ? MSG_VM_ABOUT_TO_MIGRATE : MSG_VM_BUSY, vm->name, vm->name);
-	return false;
+	return apply_vm_allows(apply, vm, VM_ASK_HOTPLUG, 0);
 }
 
 static bool hotplug_has_room(struct apply *apply, const Wire__Vm *vm, const Wire__VmChange *change)

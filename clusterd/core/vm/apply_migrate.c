@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "clusterd/core/balance/apply_balance.h"
 #include "clusterd/core/balance/arbiter.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/trouble/guest_state.h"
@@ -59,7 +60,6 @@ static bool image_ok(struct apply *apply, const Wire__Vm *vm, const char *given)
 static bool nodes_ok(struct apply *apply, const Wire__Vm *vm, uint32_t id)
 {
 	const Wire__Node *to = state_node(apply->state, id);
-	const Wire__Node *from = state_node(apply->state, vm->owner);
 
 	if (!to || to->state != WIRE__NODE__STATE__UP || to->witness || to->rehearsal) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_NODE_CANNOT_TAKE,
@@ -75,12 +75,8 @@ static bool nodes_ok(struct apply *apply, const Wire__Vm *vm, uint32_t id)
 			     to->name);
 		return false;
 	}
-	if (!from || from->state != WIRE__NODE__STATE__UP) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_MIGRATE_NODE_DOWN,
-			     vm->name, node_name(apply->state, vm->owner));
-		return false;
-	}
-	return true;
+	/* A second copy is gone soon, so whatever else is wrong is named before it. */
+	return apply_vm_allows(apply, vm, VM_ASK_MIGRATE, WORK_SECOND_COPY);
 }
 
 /* The proposer has checked too, but things may have changed since. */
@@ -115,12 +111,7 @@ static bool may_move(struct apply *apply, const Wire__Vm *vm, uint32_t id, Wire_
 			     vm->name);
 		return false;
 	}
-	if (vm->wanted == WIRE__VM__WANTED__STOPPED) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_MIGRATE_STOPPING,
-			     vm->name);
-		return false;
-	}
-	if (!apply_vm_unchanging(apply, vm) || !nodes_ok(apply, vm, id))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_MIGRATE) || !nodes_ok(apply, vm, id))
 		return false;
 	if (vm->no_ha || !vm_allows_node(vm, id)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__DENIED,
@@ -128,12 +119,8 @@ static bool may_move(struct apply *apply, const Wire__Vm *vm, uint32_t id, Wire_
 			     to->name);
 		return false;
 	}
-	if (!can_go_on(apply, vm, to, how))
+	if (!can_go_on(apply, vm, to, how) || !apply_vm_allows(apply, vm, VM_ASK_MIGRATE, 0))
 		return false;
-	if (vm->n_maybe != 1) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_SECOND_COPY, vm->name);
-		return false;
-	}
 	return how == WIRE__VM_MOVE__HOW__LIVE || image_ok(apply, vm, image);
 }
 
@@ -181,18 +168,16 @@ static void migration_begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire
 const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 {
 	const Wire__Halt *halt = state_cluster(apply->state)->halt;
+	uint32_t against = vm_work_against(apply->state, vm, VM_ASK_SAVE, 0);
 	bool stops = vm->phase == WIRE__VM__PHASE__STOPPING;
 	_cleanup_(freep) char *image = NULL;
 
 	if (stops ? !overdue_stop_needs_save(apply->state, vm, apply->command->time_ms)
 		  : !halt || !halt->save)
 		return MSG_VM_SAVE_UNWANTED;
-	/* The memory would name other images than the record does. */
-	if (snapshots_are_busy(vm))
-		return MSG_VM_STALE;
-	/* A second copy may have been found since this was proposed. */
-	if (vm->n_maybe != 1)
-		return MSG_VM_SAVE_SECOND_COPY;
+	/* That work may have begun since this was proposed. */
+	if (against)
+		return against & WORK_SECOND_COPY ? MSG_VM_SAVE_SECOND_COPY : MSG_VM_STALE;
 	image = apply_image_name(apply, vm, given);
 	if (!image)
 		return MSG_VM_SAVE_NO_ROOM;
@@ -425,23 +410,11 @@ void apply_vm_format_progress(const struct apply *apply, const Wire__Vm *vm, cha
 
 static bool may_plan(struct apply *apply, const Wire__Vm *vm)
 {
-	char why[700];
-
-	if (vm->queued) {
-		queue_say(apply->state, vm, why, sizeof(why));
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_MIGRATION_WAITS, vm->name,
-			     why);
+	if (!apply_vm_allows(apply, vm, VM_ASK_ESTIMATE, 0) || apply_guest_state_refuses(apply, vm))
 		return false;
-	}
-	if (apply_guest_state_refuses(apply, vm))
-		return false;
-	if (vm->wanted == WIRE__VM__WANTED__RUNNING && vm->seen != WIRE__VM__SEEN__SUSPENDED &&
-	    vm->action == WIRE__VM__ACTION__NO_ACTION)
+	if (vm->wanted == WIRE__VM__WANTED__RUNNING && vm->seen != WIRE__VM__SEEN__SUSPENDED)
 		return true;
-	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE,
-		     vm->action == WIRE__VM__ACTION__NO_ACTION ? MSG_VM_ESTIMATE_STATE
-							       : MSG_VM_BUSY,
-		     vm->name);
+	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_ESTIMATE_STATE, vm->name);
 	return false;
 }
 
@@ -480,7 +453,8 @@ void apply_vm_move(struct apply *apply)
 
 	if (!vm)
 		return;
-	if (!apply_arbiter_allows(apply, vm, move) || !apply_vm_may_want(apply, vm) ||
+	if (!apply_arbiter_allows(apply, vm, move) ||
+	    !apply_vm_allows_first(apply, vm, VM_ASK_MIGRATE) ||
 	    (move->with_disks && !may_take_disks(apply, vm, move)) ||
 	    !may_move(apply, vm, move->to, move->how, move->image) ||
 	    (move->plan && !may_plan(apply, vm))) {
@@ -534,7 +508,7 @@ bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to)
 	move.cause = MOVE_CAUSE(FAILBACK);
 	move.how = quick ? WIRE__VM_MOVE__HOW__QUICK : WIRE__VM_MOVE__HOW__LIVE;
 	image = quick ? stale_image_place(apply->state, vm, why, sizeof(why)) : NULL;
-	if (vm->queued || vm->unmanaged ||
+	if (vm_work_against(apply->state, vm, VM_ASK_FAILBACK, 0) ||
 	    !may_move(apply, vm, to, move.how, image ? image : "")) {
 		apply->code = code;
 		apply->text[0] = '\0';

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/cluster/bare.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/survive/apply_timing.h"
@@ -92,14 +93,8 @@ static bool set_managed(struct apply *apply, Wire__Vm *vm, const char *value)
 
 	if (!yes_no(apply, "managed", value, &yes))
 		return false;
-	if (vm->phase == WIRE__VM__PHASE__SAVED && apply_has(apply, FEATURE_SAVED_REFUSALS) &&
-	    !apply_vm_may_want(apply, vm))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_UNMANAGE))
 		return false;
-	if (vm_phase_moving((enum vm_phase)vm->phase)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_MIGRATING, vm->name,
-			     vm->name);
-		return false;
-	}
 	vm->unmanaged = !yes;
 	return true;
 }
@@ -522,7 +517,9 @@ void apply_vm_set(struct apply *apply)
 		record_free(vm);
 		return;
 	}
-	if (vm->unmanaged && !apply_snapshots_idle(apply, state_vm(apply->state, vm->id))) {
+	/* A VM that is unmanaged already takes any other setting, even while it is saved. */
+	if (vm->unmanaged &&
+	    !apply_vm_allows(apply, state_vm(apply->state, vm->id), VM_ASK_UNMANAGE, WORK_MOVES)) {
 		record_free(vm);
 		return;
 	}

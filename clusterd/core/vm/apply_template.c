@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/vm/apply_template.h"
 
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
@@ -53,7 +54,7 @@ bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 			     vm->name, vm->name);
 	else
 		return (was_template || runs_nowhere(apply, vm)) &&
-		       apply_snapshots_allow_copy(apply, vm);
+		       apply_vm_allows(apply, vm, VM_ASK_COPY, 0);
 	return false;
 }
 
@@ -96,7 +97,7 @@ static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, cons
 			     source->name, source->name);
 	else
 		return (source->is_template || runs_nowhere(apply, source)) &&
-		       apply_snapshots_allow_copy(apply, source);
+		       apply_vm_allows(apply, source, VM_ASK_COPY, 0);
 	return false;
 }
 

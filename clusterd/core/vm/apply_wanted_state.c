@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/state/apply_context.h"
@@ -29,33 +30,6 @@ static bool is_cold_start(const struct apply *apply, const Wire__Vm *vm,
 	       want->wanted == WIRE__VM__WANTED__RUNNING &&
 	       want->action == WIRE__VM__ACTION__NO_ACTION &&
 	       apply_has(apply, FEATURE_UNFIT_NODES);
-}
-
-bool apply_vm_may_want(struct apply *apply, const Wire__Vm *vm)
-{
-	if (vm->unmanaged) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE,
-			     bare_vm_waits(vm) ? MSG_CLUSTER_BACKUP_VM_NOT_RESTORED
-					       : MSG_VM_UNMANAGED,
-			     vm->name, vm->name);
-		return false;
-	}
-	/* A save for a stop of the cluster has no destination. */
-	if (vm->phase == WIRE__VM__PHASE__SAVING && !vm->to &&
-	    apply_has(apply, FEATURE_SAVED_REFUSALS)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY, MSG_VM_IS_BEING_SAVED, vm->name);
-		return false;
-	}
-	if (vm_phase_moving((enum vm_phase)vm->phase)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__BUSY,
-			     vm->phase == WIRE__VM__PHASE__SAVED
-				     ? apply_has(apply, FEATURE_UNFIT_NODES) ? MSG_VM_SAVED_START
-									     : MSG_VM_SAVED_STOP
-				     : MSG_VM_MIGRATING_TO,
-			     vm->name, node_name(apply->state, vm->to), vm->name);
-		return false;
-	}
-	return true;
 }
 
 static void new_op(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind)
@@ -130,7 +104,7 @@ static void want_running(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 		return;
 	}
 	if (vm->phase == WIRE__VM__PHASE__RUN) {
-		if (!apply_vm_unchanging(apply, vm))
+		if (!apply_vm_allows(apply, vm, VM_ASK_RESUME, 0))
 			return;
 		vm->unpause = true;
 		new_op(apply, vm, WIRE__OPERATION__KIND__RESUME);
@@ -185,14 +159,15 @@ static void want_stopped(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 
 static void want_paused(struct apply *apply, Wire__Vm *vm)
 {
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_PAUSE))
+		return;
 	if (vm->phase != WIRE__VM__PHASE__RUN) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE,
-			     is_stopping(vm) ? MSG_VM_PAUSE_STOPPING : MSG_VM_PAUSE_NOT_RUNNING,
+		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_PAUSE_NOT_RUNNING,
 			     vm->name);
 		return;
 	}
 	if ((guest_state_is_broken(vm) && apply_guest_state_refuses(apply, vm)) ||
-	    !apply_vm_unchanging(apply, vm))
+	    !apply_vm_allows(apply, vm, VM_ASK_PAUSE, 0))
 		return;
 	vm->wanted = WIRE__VM__WANTED__PAUSED;
 	vm->unpause = false;
@@ -215,19 +190,11 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_ACTION_INVALID);
 		return;
 	}
-	if (is_stopping(vm)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RESET_STOPPING,
-			     vm->name, vm->name);
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_RESET))
 		return;
-	}
 	if (vm->phase != WIRE__VM__PHASE__RUN) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RESET_NOT_RUNNING,
 			     vm->name, vm->name);
-		return;
-	}
-	if (is_away(apply, vm)) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__NOT_READY, MSG_VM_RESET_NODE_DOWN,
-			     vm->name, node_name(apply->state, vm->owner));
 		return;
 	}
 	if (!ends_pause &&
@@ -242,7 +209,7 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 			     vm->name, vm->name);
 		return;
 	}
-	if (!apply_vm_unchanging(apply, vm))
+	if (!apply_vm_allows(apply, vm, VM_ASK_RESET, 0))
 		return;
 	if (ends_pause && vm->wanted == WIRE__VM__WANTED__PAUSED)
 		vm->wanted = WIRE__VM__WANTED__RUNNING;
@@ -309,14 +276,14 @@ static void tell_asked(struct apply *apply, const Wire__Vm *vm, Wire__Operation_
 		apply_vm_tell_who(apply, vm, word);
 }
 
-/* The guest may run again in this QEMU, which only the end of the work on a snapshot makes safe. */
-static bool may_run_on(const Wire__Vm *vm, const Wire__VmWant *want)
+static enum vm_ask ask_of(const Wire__Vm *vm, const Wire__VmWant *want)
 {
 	if (want->wanted != WIRE__VM__WANTED__STOPPED)
-		return !is_stopping(vm);
-	/* The stop of a Windows can be taken back. */
-	return vm->is_windows && !want->force && !vm->parked &&
-	       vm->action == WIRE__VM__ACTION__SNAPSHOT;
+		return VM_ASK_START;
+	if (want->force)
+		return VM_ASK_STOP_FORCED;
+	/* The stop of a parked guest is always forced. */
+	return vm->is_windows && !vm->parked ? VM_ASK_STOP_WINDOWS : VM_ASK_STOP;
 }
 
 void apply_vm_want(struct apply *apply)
@@ -345,14 +312,9 @@ void apply_vm_want(struct apply *apply)
 		record_free(vm);
 		return;
 	}
-	if (state_cluster(apply->state)->halt && want->wanted != WIRE__VM__WANTED__STOPPED) {
-		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
-		record_free(vm);
-		return;
-	}
 	if ((want->wanted != WIRE__VM__WANTED__STOPPED && !apply_site_allows_start(apply, vm)) ||
-	    (!is_cold_start(apply, vm, want) && !apply_vm_may_want(apply, vm)) ||
-	    (may_run_on(vm, want) && !apply_snapshots_idle(apply, vm))) {
+	    !apply_vm_allows(apply, vm, ask_of(vm, want),
+			     is_cold_start(apply, vm, want) ? WORK_SAVED : 0)) {
 		record_free(vm);
 		return;
 	}

@@ -31,10 +31,6 @@ static bool old_image_may_go(struct apply *apply, const Wire__Vm *vm, const Wire
 
 	if (!disk || strcmp(disk->source, move->from) != 0)
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
-	/* The other node deletes its stale copy only after this one has seen the good one. */
-	for (size_t i = 0; i < vm->n_carries; i++)
-		if (!vm->carries[i]->confirmed)
-			return REFUSED(BUSY, MSG_VM_BUSY, vm->name);
 	if (snapshots_on_disk(vm, move->target))
 		return REFUSED(WRONG_STATE, MSG_DISK_MOVE_HAS_SNAPSHOTS, move->target, vm->name,
 			       vm->name);
@@ -78,13 +74,9 @@ static bool may_move_disk(struct apply *apply, const Wire__Vm *vm, const Wire__D
 {
 	if (!ask->move)
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
-	if (!apply_snapshots_may_ask(apply, vm, ask->digest))
-		return false;
-	if (backup_job(vm))
-		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
-	if (!apply_snapshots_allow_copy(apply, vm) || !apply_snapshots_take_work(apply, vm) ||
-	    !apply_snapshots_same_hardware(apply, vm) || !old_image_may_go(apply, vm, ask->move) ||
-	    !new_image_is_free(apply, vm, ask))
+	if (!apply_snapshots_may_ask(apply, vm, VM_ASK_DISK_MOVE, ask->digest) ||
+	    !apply_snapshots_take_work(apply, vm, VM_ASK_DISK_MOVE, 0) ||
+	    !old_image_may_go(apply, vm, ask->move) || !new_image_is_free(apply, vm, ask))
 		return false;
 	/* The new path comes into the definition and its essence, too. */
 	return apply_snapshots_have_room(
@@ -110,16 +102,6 @@ void apply_disk_move_ask(struct apply *apply)
 		       move->to, apply->command->who);
 	apply->id = vm->id;
 	apply_commit(apply, vm);
-}
-
-bool apply_disk_move_refuse(struct apply *apply, const Wire__Vm *vm)
-{
-	const char *target = vm->disk_move->target;
-
-	if (vm->disk_move->stalled)
-		return REFUSED(WRONG_STATE, MSG_DISK_MOVE_STALLED, target, vm->name, vm->name,
-			       vm->name);
-	return REFUSED(BUSY, MSG_DISK_MOVE_BUSY, target, vm->name, vm->name);
 }
 
 /* ------------------------------------------------------------------ the end */

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/site/apply_site.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/host_resources.h"
@@ -29,45 +30,21 @@ enum { RECORD_RESERVE = 6 * 1024 };
 
 /* ------------------------------------------------------------------ the state of the VM */
 
-bool apply_snapshots_idle(struct apply *apply, const Wire__Vm *vm)
-{
-	if (vm->disk_move)
-		return apply_disk_move_refuse(apply, vm);
-	return !snapshots_are_busy(vm) || REFUSED(BUSY, MSG_SNAPSHOT_BUSY, vm->name, vm->name);
-}
-
-static bool running_vm_is_free(struct apply *apply, const Wire__Vm *vm)
-{
-	const Wire__Node *owner = state_node(apply->state, vm->owner);
-
-	if (!owner || owner->state != WIRE__NODE__STATE__UP)
-		return REFUSED(NOT_READY, MSG_SNAPSHOT_NODE_DOWN, vm->name,
-			       node_name(apply->state, vm->owner));
-	if (vm->queued || vm->action != WIRE__VM__ACTION__NO_ACTION || vm->n_maybe != 1 ||
-	    apply_op_running(apply, vm->op))
-		return REFUSED(BUSY, MSG_VM_BUSY, vm->name);
-	return !snapshots_must_yield(apply->state, vm) ||
-	       REFUSED(BUSY, MSG_SNAPSHOT_NODE_DRAINS, vm->name, owner->name);
-}
-
 static bool is_stopped(const Wire__Vm *vm)
 {
 	return apply_vm_is_off(vm) && vm->wanted == WIRE__VM__WANTED__STOPPED && !vm->n_maybe;
 }
 
-bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm)
+bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask,
+			       uint32_t ignored)
 {
-	if (vm->phase == PHASE(RUN) && vm->wanted != WIRE__VM__WANTED__STOPPED)
-		return running_vm_is_free(apply, vm);
+	if (!apply_vm_allows(apply, vm, ask, ignored))
+		return false;
+	if (vm->phase == PHASE(RUN))
+		return true;
 	if (!is_stopped(vm))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_STATE, vm->name);
 	return !vm->image[0] || REFUSED(WRONG_STATE, MSG_SNAPSHOT_HAS_MEMORY, vm->name, vm->name);
-}
-
-bool apply_snapshots_same_hardware(struct apply *apply, const Wire__Vm *vm)
-{
-	return vm->phase != PHASE(RUN) || (!vm->live && !vm->pending_restart) ||
-	       REFUSED(WRONG_STATE, MSG_SNAPSHOT_OTHER_HARDWARE, vm->name, vm->name, vm->name);
 }
 
 static bool guest_has_disks(struct apply *apply, const Wire__Vm *vm)
@@ -76,13 +53,6 @@ static bool guest_has_disks(struct apply *apply, const Wire__Vm *vm)
 
 	return !target || vm->phase != PHASE(RUN) || !apply_has(apply, FEATURE_EJECTED_DISKS) ||
 	       REFUSED(WRONG_STATE, MSG_SNAPSHOT_DISK_ABSENT, target, vm->name, vm->name, vm->name);
-}
-
-static bool refuse_unfinished(struct apply *apply, const Wire__Vm *vm)
-{
-	const char *name = snapshots_unfinished(vm)->name;
-
-	return REFUSED(WRONG_STATE, MSG_SNAPSHOT_UNFINISHED, name, vm->name, vm->name, name);
 }
 
 /* The VM is off, and starts as soon as it has a place. */
@@ -222,14 +192,12 @@ static bool may_take(struct apply *apply, const Wire__Vm *vm, const Wire__VmSnap
 
 	if (!text_valid_name(given->name, WIRE_NAME_MAX))
 		return REFUSED(INVALID, MSG_SNAPSHOT_NAME_INVALID, WIRE_NAME_MAX, given->name);
-	if (snapshots_unfinished(vm))
-		return refuse_unfinished(apply, vm);
 	if (snapshots_named(vm, given->name))
 		return REFUSED(EXISTS, MSG_SNAPSHOT_EXISTS, vm->name, given->name);
 	if (vm->n_snapshots >= SNAPSHOTS_MAX + has_spare)
 		return REFUSED(LIMIT, MSG_SNAPSHOT_LIMIT, vm->name, SNAPSHOTS_MAX);
 	/* A revert would bring back hardware that the guest has never had. */
-	if (!apply_snapshots_take_work(apply, vm) ||
+	if (!apply_snapshots_take_work(apply, vm, VM_ASK_SNAPSHOT, 0) ||
 	    (!given->backup && !running_hardware_allows(apply, vm, given)))
 		return false;
 	if (*given->image && !guest_runs(vm))
@@ -286,11 +254,12 @@ static void distrust_bitmap(Wire__Vm *vm, uint64_t job)
 
 bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
 {
-	if (backup_reads(vm) && snapshot->id <= backup_frozen(vm)->id)
-		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
-	if (snapshots_unfinished(vm) && snapshots_unfinished(vm) != snapshot)
-		return refuse_unfinished(apply, vm);
-	if (!apply_snapshots_take_work(apply, vm) || !layers_are_own(apply, vm, snapshot, true))
+	bool is_read = backup_reads(vm) && snapshot->id <= backup_frozen(vm)->id;
+	uint32_t ignored = (is_read ? 0 : WORK_BACKUP_READS) |
+			   (snapshots_unfinished(vm) == snapshot ? WORK_MERGE : 0);
+
+	if (!apply_snapshots_take_work(apply, vm, VM_ASK_MERGE, ignored) ||
+	    !layers_are_own(apply, vm, snapshot, true))
 		return false;
 	if (snapshot != vm->snapshots[vm->n_snapshots - 1])
 		distrust_bitmap(vm, snapshot->backup);
@@ -312,8 +281,10 @@ bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot 
 static bool ask_forget(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snapshot)
 {
 	/* A guest that runs may be on other images than its definition names. */
-	if (!apply_vm_is_off(vm) && snapshot->state != SNAPSHOT_STATE(READY))
-		return refuse_unfinished(apply, vm);
+	bool is_unsure = !apply_vm_is_off(vm) && snapshot->state != SNAPSHOT_STATE(READY);
+
+	if (!apply_vm_allows(apply, vm, VM_ASK_FORGET, is_unsure ? 0 : WORK_MERGE))
+		return false;
 	/* Without the snapshot, its memory would be restored on the images below the disks. */
 	if (vm->reverted == snapshot->id && vm->image[0] && apply_has(apply, FEATURE_SAVED_DISKS))
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_HAS_MEMORY, vm->name, vm->name);
@@ -353,10 +324,13 @@ static bool may_revert(struct apply *apply, const Wire__Vm *vm, const Wire__VmSn
 		       const Wire__SnapshotAsk *ask)
 {
 	const Wire__VmSnapshot *unfinished = snapshots_unfinished(vm);
+	/* A check comes before the VM is stopped, and the revert discards a newer merge. */
+	uint32_t ignored = (ask->check ? ~(uint32_t)WORK_MERGE : 0) |
+			   (unfinished && unfinished->id > snapshot->id ? WORK_MERGE : 0);
 	Wire__Vm bare = *vm;
 
-	if (unfinished && unfinished->id <= snapshot->id)
-		return refuse_unfinished(apply, vm);
+	if (!apply_vm_allows(apply, vm, VM_ASK_REVERT, ignored))
+		return false;
 	if (snapshot->partly_merged)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_PARTLY_MERGED, vm->name, snapshot->name);
 	if (!is_stopped(vm) && !ask->check)
@@ -418,16 +392,29 @@ static bool ask_revert(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot *snap
 
 /* ------------------------------------------------------------------ any of them */
 
-bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, uint64_t digest)
+bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask,
+			     uint64_t digest)
 {
-	if (state_cluster(apply->state)->halt)
-		return REFUSED(WRONG_STATE, MSG_VM_CLUSTER_IS_STOPPED);
 	if (vm->is_template)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_TEMPLATE, vm->name, vm->name);
-	if (!apply_vm_may_want(apply, vm) || !apply_vm_unchanging(apply, vm))
+	if (!apply_vm_allows_first(apply, vm, ask))
 		return false;
 	return digest == snapshots_digest(vm) ||
 	       REFUSED(STALE, MSG_VM_DEFINITION_STALE, vm->name);
+}
+
+static enum vm_ask snapshot_ask_of(const Wire__SnapshotAsk *ask)
+{
+	switch (ask->what) {
+	case WIRE__SNAPSHOT_ASK__WHAT__TAKE:
+		return VM_ASK_SNAPSHOT;
+	case WIRE__SNAPSHOT_ASK__WHAT__REMOVE:
+		return VM_ASK_MERGE;
+	case WIRE__SNAPSHOT_ASK__WHAT__FORGET:
+		return VM_ASK_FORGET;
+	default:
+		return VM_ASK_REVERT;
+	}
 }
 
 static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__SnapshotAsk *ask)
@@ -436,7 +423,7 @@ static bool carry_out_ask(struct apply *apply, Wire__Vm *vm, const Wire__Snapsho
 
 	if (!ask->snapshot)
 		return REFUSED(INVALID, MSG_SNAPSHOT_MISMATCH, vm->name);
-	if (!apply_snapshots_may_ask(apply, vm, ask->digest))
+	if (!apply_snapshots_may_ask(apply, vm, snapshot_ask_of(ask), ask->digest))
 		return false;
 	/* A newer snapshot without that disk would allow no revert beside an older one with it. */
 	if (ask->what == WIRE__SNAPSHOT_ASK__WHAT__TAKE)
@@ -482,9 +469,6 @@ static bool layer_is_kept(struct apply *apply, const Wire__Vm *vm, const Wire__V
 
 bool apply_snapshots_allow(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence)
 {
-	/* A change that is under way would hold up the merge of the job's snapshot. */
-	if (backup_snapshot(vm) && !apply_vm_is_off(vm))
-		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
 	for (size_t i = 0; i < vm->n_snapshots; i++)
 		for (size_t l = 0; l < vm->snapshots[i]->n_layers; l++)
 			if (!layer_is_kept(apply, vm, vm->snapshots[i], vm->snapshots[i]->layers[l],
@@ -500,15 +484,6 @@ bool apply_snapshots_allow_rename(struct apply *apply, const Wire__Vm *vm)
 			return REFUSED(WRONG_STATE, MSG_SNAPSHOT_RENAME_MEMORY, vm->name,
 				       vm->snapshots[i]->name);
 	return true;
-}
-
-bool apply_snapshots_allow_copy(struct apply *apply, const Wire__Vm *vm)
-{
-	if (backup_snapshot(vm))
-		return REFUSED(BUSY, MSG_BACKUP_UNDER_WAY, vm->name, vm->name);
-	if (snapshots_unfinished(vm))
-		return refuse_unfinished(apply, vm);
-	return !vm->reverted || REFUSED(WRONG_STATE, MSG_SNAPSHOT_IMAGES_DUE, vm->name);
 }
 
 bool apply_snapshots_cancel(struct apply *apply, Wire__Vm *vm)

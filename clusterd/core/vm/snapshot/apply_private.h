@@ -4,14 +4,16 @@
 
 /* The checks and changes that the files apply_*.c of snapshots, moving disks and backups share. */
 
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 
-/* These two refuse: by the cluster and the definition that the proposer saw; by the VM's state. */
-bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, uint64_t digest);
-bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm);
-/* Refuses a guest that runs with other hardware than its definition has. */
-bool apply_snapshots_same_hardware(struct apply *apply, const Wire__Vm *vm);
+/* This refuses by the first half of the request's row, and by the definition that was seen. */
+bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask,
+			     uint64_t digest);
+/* This refuses by the whole row, and a VM that is neither running nor stopped. */
+bool apply_snapshots_take_work(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask,
+			       uint32_t ignored);
 /* Whether the VM's record can grow by so many bytes. */
 bool apply_snapshots_have_room(struct apply *apply, const Wire__Vm *vm, size_t more);
 /* Another VM that has the image, or is built on it; NULL: none. */
@@ -23,9 +25,7 @@ bool apply_snapshots_remove(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot 
 /* Begins the operation, and parks a VM that is off. */
 void apply_snapshots_begin_request(struct apply *apply, Wire__Vm *vm, Wire__Operation__Kind kind);
 
-/* ../disk_move/apply_disk_move.c, for a VM with a move: refuses a request, and is false. */
-bool apply_disk_move_refuse(struct apply *apply, const Wire__Vm *vm);
-/* Cancels a move whose parked VM has not started yet. */
+/* ../disk_move/apply_disk_move.c: cancels a move whose parked VM has not started yet. */
 void apply_disk_move_withdraw(struct apply *apply, Wire__Vm *vm);
 /* The move ends with the QEMU that it began in. */
 void apply_disk_move_settle(struct apply *apply, Wire__Vm *vm);

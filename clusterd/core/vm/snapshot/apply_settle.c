@@ -250,12 +250,12 @@ static void settle_ended_vm(struct apply *apply, Wire__Vm *vm, Wire__VmSnapshot 
 static bool may_begin_work(struct apply *apply, const Wire__Vm *vm,
 			   const Wire__VmSnapshot *snapshot)
 {
-	if (vm->action != WIRE__VM__ACTION__NO_ACTION || vm->unmanaged || vm->queued ||
-	    vm->wanted == WIRE__VM__WANTED__STOPPED ||
-	    (apply_op_running(apply, vm->op) && !own_operation(apply, vm) && !vm->parked))
-		return false;
-	return !snapshot || snapshot->state != SNAPSHOT_STATE(MERGING) ||
-	       !snapshots_must_yield(apply->state, vm);
+	bool merges = snapshot && snapshot->state == SNAPSHOT_STATE(MERGING);
+	/* Only a merge can be put off for a drain or a stop of the cluster. */
+	uint32_t ignored = (merges ? 0 : WORK_HALT | WORK_DRAIN) |
+			   (vm->parked || own_operation(apply, vm) ? WORK_OPERATION : 0);
+
+	return !vm_work_against(apply->state, vm, VM_ASK_IMAGE_JOB, ignored);
 }
 
 static void begin_work(struct apply *apply, Wire__Vm *vm, const Wire__VmSnapshot *snapshot)

@@ -10,6 +10,7 @@
 #include "domain/definition.h"
 #include "domain/edit.h"
 #include "domain/hardware.h"
+#include "messages/snapshot.h"
 #include "messages/way_on.h"
 #include "wire/message.h"
 
@@ -39,6 +40,15 @@ static const Wire__Disk *hardware_disk_without_layer(const Wire__Essence *essenc
 	return NULL;
 }
 
+static bool has_same_hardware(struct apply *apply, const Wire__Vm *vm)
+{
+	if (!(vm_work_of(apply->state, vm) & WORK_PENDING_EDIT))
+		return true;
+	apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_SNAPSHOT_OTHER_HARDWARE, vm->name,
+		     vm->name, vm->name);
+	return false;
+}
+
 bool running_hardware_allows(struct apply *apply, const Wire__Vm *vm,
 			     const Wire__VmSnapshot *given)
 {
@@ -46,7 +56,7 @@ bool running_hardware_allows(struct apply *apply, const Wire__Vm *vm,
 	size_t at = 0;
 
 	if (!apply_has(apply, FEATURE_PENDING_EDITS) || !hardware_is_pending(vm, given))
-		return apply_snapshots_same_hardware(apply, vm);
+		return has_same_hardware(apply, vm);
 	/* The memory would meet a disk that is newer than it, or not meet it at all. */
 	disk = *given->image ? hardware_disk_without_layer(vm->live, given, &at) : NULL;
 	if (disk)
