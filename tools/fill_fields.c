@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fill_fields: writes the fields of all records into doc/operator.md, from the tables by which
- * clusterd makes its answers (clusterd/control/view/view.h).
+ * clusterd makes its answers (clusterd/control/view/view.h), and the tables of what may run beside
+ * what into doc/overlaps.md (clusterd/core/overlap/work.h).
  *
  *     fill_fields FILE           writes them behind the line MARK, instead of what follows it
  *     fill_fields --check FILE   exit status 1: they are others there
@@ -9,6 +10,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "clusterd/control/view/view.h"
+#include "clusterd/core/overlap/work.h"
 #include "wire/json.h"
 
 #include <ctype.h>
@@ -123,6 +125,44 @@ static void add_table(const struct view_table *table, const char *level, struct 
 	add_parts(table->internal, out);
 }
 
+static void add_records(struct buf *out)
+{
+	for (; written_n < ARRAY_SIZE(records); written_n++)
+		written[written_n] = records[written_n];
+	for (size_t i = 0; i < ARRAY_SIZE(records); i++)
+		add_table(records[i], "###", out);
+}
+
+static void add_cells(const struct work_table *table, unsigned ask, enum work_verdict verdict,
+		      struct buf *out)
+{
+	const char *comma = "";
+
+	for (unsigned kind = 0; kind < table->kinds_n; kind++)
+		if (table->cell(ask, kind) == verdict) {
+			buf_printf(out, "%s %s", comma, table->kinds[kind].word);
+			comma = ",";
+		}
+	buf_append_str(out, " |");
+}
+
+static void add_overlaps(const struct work_table *table, const char *subject, struct buf *out)
+{
+	buf_printf(out, "\n## Work on %s\n\n| work | meaning |\n|---|---|\n", subject);
+	for (unsigned kind = 0; kind < table->kinds_n; kind++)
+		buf_printf(out, "| %s | %s |\n", table->kinds[kind].word, table->kinds[kind].text);
+	buf_printf(out, "\n## Requests for %s\n\n", subject);
+	buf_append_str(out, "| name | request | is refused beside | waits for | takes over from |\n"
+			    "|---|---|---|---|---|\n");
+	for (unsigned ask = 0; ask < table->asks_n; ask++) {
+		buf_printf(out, "| %s | %s |", table->asks[ask].word, table->asks[ask].text);
+		add_cells(table, ask, WORK_REFUSED, out);
+		add_cells(table, ask, WORK_WAITS, out);
+		add_cells(table, ask, WORK_TAKES_OVER, out);
+		buf_append_byte(out, '\n');
+	}
+}
+
 static bool read_page(const char *path, struct buf *out)
 {
 	FILE *file = fopen(path, "re");
@@ -149,16 +189,17 @@ int main(int argc, char **argv)
 	}
 	buf_append(&new, old.data, (size_t)(strstr(buf_str(&old), MARK) - buf_str(&old)));
 	buf_append_str(&new, MARK);
-	for (; written_n < ARRAY_SIZE(records); written_n++)
-		written[written_n] = records[written_n];
-	for (size_t i = 0; i < ARRAY_SIZE(records); i++)
-		add_table(records[i], "###", &new);
+	if (strstr(path, "overlaps.md")) {
+		add_overlaps(&vm_work_table, "a VM", &new);
+		add_overlaps(&cluster_work_table, "the cluster", &new);
+	} else {
+		add_records(&new);
+	}
 	if (strcmp(buf_str(&old), buf_str(&new)) == 0)
 		return 0;
 	if (check) {
 		fprintf(stderr,
-			"%s does not have the fields of clusterd/control/view/*.c: run "
-			"tools/fill_fields on it\n",
+			"%s differs from clusterd's tables: run tools/fill_fields on it\n",
 			path);
 		return 1;
 	}

@@ -16,6 +16,7 @@
 #include "clusterd/control/view/guest.h"
 #include "clusterd/control/view/site.h"
 #include "clusterd/control/vm_faults.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/lost_files.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/state/record.h"
@@ -418,6 +419,17 @@ static json_t *view_vm_after(const struct view *view)
 	return names;
 }
 
+static json_t *view_vm_work(const struct view *view)
+{
+	uint32_t works = vm_work_of(view->source->state, view->record);
+	json_t *words = json_array();
+
+	for (unsigned kind = 0; kind < vm_work_table.kinds_n; kind++)
+		if (works & 1U << kind)
+			json_array_append_new(words, view_text(vm_work_table.kinds[kind].word));
+	return words;
+}
+
 static const struct view_field needs_fields[] = {
 	{ "cpu_vendor", TEXT, "`Intel`, `AMD` or `Hygon`" },
 	{ "cpu_model", TEXT, "the guest's CPU model" },
@@ -527,6 +539,8 @@ static const struct view_field vm_fields[] = {
 	{ "phase", WORD, "what the cluster is doing with the VM: a more detailed state" },
 	{ "since_ms", NUMBER, "when that phase started" },
 	{ "op", NUMBER, "the id of its operation in progress; 0: none" },
+	{ "work", TEXTS, "the [kinds of work](overlaps.md#work-on-a-vm) that it has now",
+	  view_vm_work },
 	{ "owner", NUMBER, "the id of the node that may run it; 0: none" },
 	{ "owner_name", NODE_NAME, "that node's name", .from = "owner" },
 	{ "from", NUMBER, "during a migration, the id of the source node" },
