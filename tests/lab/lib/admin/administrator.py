@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from benchlib import say
 
-from . import cluster_steps, data_steps, events, hardware_steps, judge, life_steps, site_steps
+from . import cells, cluster_steps, data_steps, events, hardware_steps, judge, life_steps, site_steps
 from .finding import OF_ANSWERS, Finding
 from .look import keeps_failing
 from .model import Model
@@ -99,7 +99,8 @@ class Administrator:
         known, shape = self.world.known(), self.world.shape
         kinds = [kind for name, kind in KINDS.items() if (name in known or name not in COMMANDS) and shape in (kind.shapes or [shape])]
         weights = [kind.weight * random.Random(f"{seed} {number // SEASON} {kind.command}").choice([0.3, 0.3, 0.7, 0.7, 3])
-                   / 3 ** min(self.rarer[kind.command], 5) * self.favour(kind) for kind in kinds]
+                   / 3 ** min(self.rarer[kind.command], 5) * self.favour(kind)
+                   * (cells.favour(beside, kind.command, self.counts["overlapping"]) if beside else 1) for kind in kinds]
         last = beside or (self.turns[-1].steps[-1] if self.turns else None)
         vm = last and (last.args.get("new") or last.vm) if chance.random() < (0.8 if beside else 0.6) else None
         for _ in range(1000):
@@ -171,8 +172,14 @@ class Administrator:
         """The steps that have joined the turn while it was taken."""
         return []
 
+    def count_cells(self, step: Step) -> None:
+        if step.vm and step.command in cells.ASKS:
+            record = events.quietly(lambda: self.world.site_of(step.vm).ask(do="vm", name=bare(step.vm)))
+            cells.count(step, record, self.counts["overlapping"])
+
     def act(self, turn):
         self.choose_via(turn)
+        self.count_cells(turn.steps[0])
         with contextlib.ExitStack() as stack:
             threads = ThreadPoolExecutor()
             # Told to end, it must take the lab down without waiting for a command.
@@ -189,6 +196,7 @@ class Administrator:
                     first.exception(turn.delay_s * self.world.near.pace)
                 self.counts["overlapping"]["steps"] += 0 if first.done() else 2
                 self.world.note(f"# {turn.delay_s} s later, without waiting for that:")
+                self.count_cells(turn.steps[1])
                 turn.steps[1].do(self.world, self.look, False)
             first.result()
 
