@@ -171,6 +171,19 @@ static const struct cli_command *write_list(const struct cli_page *page,
 	return found;
 }
 
+static void write_daily(const struct cli *cli, FILE *out)
+{
+	const struct cli_command *command;
+
+	fprintf(out, "\nDaily commands:\n");
+	for (const char *const *words = cli->daily; *words; words++)
+		for (size_t i = 0; (command = cli_command_at(cli, i)); i++)
+			if (strcmp(command->words, *words) == 0)
+				write_row(command->words, command->brief, out);
+	fprintf(out, "\nAll commands follow, by topic. '%s vm --help' lists only one group.\n",
+		cli->program);
+}
+
 static void write_overview(const struct cli_call *call, FILE *out)
 {
 	const struct cli *cli = call->cli;
@@ -181,6 +194,8 @@ static void write_overview(const struct cli_call *call, FILE *out)
 		fprintf(out, " %s", call->words[i]);
 	fprintf(out, " COMMAND …\n%s%s%s", call->words_n ? "" : "\n",
 		call->words_n ? "" : cli->brief, call->words_n ? "" : "\n");
+	if (!call->words_n)
+		write_daily(cli, out);
 	for (size_t i = 0; i < cli->pages_n; i++) {
 		const struct cli_command *last = write_list(cli->pages[i], call, out);
 

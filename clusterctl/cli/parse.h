@@ -137,6 +137,7 @@ struct cli {
 	size_t pages_n;
 	const struct cli_option *globals;  /* every command has them; ends with a NULL name */
 	const struct cli_option *changing; /* those of CLI_CHANGES */
+	const char *const *daily; /* the commands that --help lists first; ends with NULL */
 };
 
 struct cli_given {

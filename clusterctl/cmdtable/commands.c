@@ -55,6 +55,16 @@ static const struct cli_page *const pages[] = {
 	&page_cluster, &page_maintain, &page_monitoring, &page_access, &page_settings, &page_help,
 };
 
+/* A newcomer should read this list at a glance, so it stays at twenty commands. */
+static const char *const daily[] = {
+	"status", "events", "operation list",
+	"vm list", "vm show", "vm start", "vm stop", "vm console", "vm migrate", "vm add", "vm set",
+	"vm snapshot add", "vm backup now", "vm backup restore",
+	"node list", "node drain", "node resume",
+	"volume list", "maintain start", "survives",
+	NULL,
+};
+
 const struct cli ctl_cli = {
 	.program = "clusterctl",
 	.brief = "Manages a cluster of KVM hosts through clusterd on this node.",
@@ -62,4 +72,5 @@ const struct cli ctl_cli = {
 	.pages_n = ARRAY_SIZE(pages),
 	.globals = globals,
 	.changing = changing,
+	.daily = daily,
 };

@@ -386,7 +386,35 @@ static void test_overview(void)
 	CU_ASSERT_PTR_NULL(strstr(vm, "fence test"));
 }
 
+/* The first list has twenty different commands, and each of them is also under its topic. */
+static void test_daily(void)
+{
+	static const char head[] = "\n\nDaily commands:\n";
+	_cleanup_(freep) char *all = help_of(""), *vm = help_of("vm");
+	const char *list = strstr(all, head), *topics;
+	const struct cli_command *command;
+	size_t rows = 0, found = 0;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(list);
+	CU_ASSERT_PTR_EQUAL(strstr(all, ":\n"), list + strlen(head) - 2);
+	topics = strstr(list + 2, "\n\n");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(topics);
+	for (const char *at = list + strlen(head); at <= topics; at++)
+		rows += *at == '\n';
+	for (size_t i = 0; (command = cli_command_at(&ctl_cli, i)); i++) {
+		_cleanup_(freep) char *row = mem_printf("\n  %s  ", command->words);
+
+		if (!cli_is_listed(command))
+			continue;
+		CU_ASSERT_PTR_NOT_NULL_FATAL(strstr(topics, row));
+		found += strstr(list, row) < topics;
+	}
+	CU_ASSERT_EQUAL(rows, 20);
+	CU_ASSERT_EQUAL(found, 20);
+	CU_ASSERT_PTR_NULL(strstr(vm, head));
+}
+
 UNIT_MAIN("clusterctl/cli/parse", { "good", test_good }, { "bad", test_bad }, { "secrets",
 	test_secrets },
 	  { "too-much", test_too_much }, { "values", test_values }, { "split", test_split },
-	  { "table", test_table }, { "overview", test_overview })
+	  { "table", test_table }, { "overview", test_overview }, { "daily", test_daily })
