@@ -49,6 +49,7 @@ dist_doc_DATA += %D%/reference-fencing.md
 dist_doc_DATA += %D%/reference-administration.md
 dist_doc_DATA += %D%/reference-api.md
 dist_doc_DATA += %D%/reference-backups.md
+dist_doc_DATA += %D%/feature-levels.md
 dist_doc_DATA += %D%/operator.md %D%/glossary.md %D%/architecture.md
 doc_DATA = %D%/clusterd.conf %D%/installed/index.md
 man_MANS = $(man_pages)
