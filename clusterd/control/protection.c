@@ -231,7 +231,8 @@ static bool death_is_provable(const struct view_source *source, const Wire__Node
 static bool vm_is_freed(const struct view_source *source, const Wire__Vm *vm,
 			const Wire__Node *owner, char *ret_why, size_t size)
 {
-	bool by_cut = proof_can_cut_off(source->state) && volume_could_cut_off(source->state, vm);
+	bool by_cut = failure_can_cut_off(source->state, (uint32_t)owner->id) &&
+		      volume_could_cut_off(source->state, vm);
 	char why[JUDGE_WHY_SIZE];
 
 	if (death_is_provable(source, owner, by_cut, why, sizeof(why)))
@@ -576,7 +577,8 @@ void protect_failover(const struct view_source *source, const Wire__Node *node,
 	const Wire__Cluster *cluster = state_cluster(source->state);
 	uint32_t id = (uint32_t)node->id;
 	const struct failure domain = { FAILURE_DOMAIN, node_usage_domain(source->state, id) };
-	bool by_cut = proof_can_cut_off(source->state) && has_only_vms_on_luns(source->state, id);
+	bool by_cut = failure_can_cut_off(source->state, id) &&
+		      has_only_vms_on_luns(source->state, id);
 
 	*ret = (struct protect_failover){ 0 };
 	if (!cluster)
@@ -652,7 +654,8 @@ bool protect_is_proven(const struct view_source *source, const struct failure *f
 		return false;
 	}
 	return is_provable_after(source, failure, node,
-				 is_on_luns && proof_can_cut_off(source->state), ret_why, size);
+				 is_on_luns && failure_can_cut_off(source->state, id), ret_why,
+				 size);
 }
 
 enum protection protect_judge_restart(const struct view_source *source, const Wire__Vm *vm,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/core/placement/outlook.h"
 
+#include <limits.h>
 #include <stdlib.h>
 
 #include "base/cleanup.h"
@@ -37,7 +38,18 @@ struct trial {
 	struct plan plan;
 };
 
-static void trial_begin(struct trial *trial, uint64_t dead)
+static void trial_place(struct trial *trial, const uint32_t *vms, size_t n)
+{
+	plan_free(&trial->plan);
+	trial->plan = (struct plan){ 0 };
+	placement_place_plan(trial->projected->assignment,
+			     &(struct placement_place){ .vms = vms, .vms_n = n,
+							.effort = PLAN_EFFORT },
+			     &trial->plan);
+}
+
+/* Returns how many VMs can go elsewhere; they come first in trial->lost. */
+static size_t trial_begin(struct trial *trial, uint64_t dead)
 {
 	struct assignment *assignment = trial->projected->assignment;
 	size_t n = trial->lost_n, wanted = 0;
@@ -52,12 +64,37 @@ static void trial_begin(struct trial *trial, uint64_t dead)
 	}
 	trial->nodes = assignment->nodes;
 	assignment_try(assignment, trial->lost, n, &trial->trying);
-	assignment_lift(assignment, trial->lost + wanted, n - wanted);
+	assignment_lift(assignment, trial->lost, n);
 	assignment->nodes &= ~dead;
-	placement_place_plan(assignment,
-			     &(struct placement_place){ .vms = trial->lost, .vms_n = wanted,
-							.effort = PLAN_EFFORT },
-			     &trial->plan);
+	return wanted;
+}
+
+/* The leader places one priority after the other, and keeps no room for the later ones. */
+static void trial_place_by_waves(struct trial *trial, size_t wanted, const struct fate *fates,
+				 size_t n)
+{
+	const struct node_usage *layout = &trial->projected->layout;
+	_cleanup_(freep) uint32_t *wave = mem_new_array(uint32_t, wanted);
+	_cleanup_(freep) int *ranks = outage_ranks(fates, n);
+	int above = INT_MAX;
+
+	for (size_t placed = 0, wave_n; placed < wanted; placed += wave_n) {
+		int top = INT_MIN;
+
+		wave_n = 0;
+		for (size_t i = 0; i < wanted; i++) {
+			int rank = ranks[outage_fate_of(fates, n, layout->vms[trial->lost[i]].vm) -
+					 fates];
+
+			if (rank >= above || rank < top)
+				continue;
+			wave_n = rank > top ? 0 : wave_n;
+			top = rank;
+			wave[wave_n++] = trial->lost[i];
+		}
+		trial_place(trial, wave, wave_n);
+		above = top;
+	}
 }
 
 static void trial_end(struct trial *trial)
@@ -136,9 +173,58 @@ void outlook_explain(const struct state *state, struct projected_usage *projecte
 	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
 		if (assignment->on[v] && !(assignment->on[v] & ~dead))
 			trial.lost[trial.lost_n++] = v;
-	trial_begin(&trial, dead);
+	trial_place(&trial, trial.lost, trial_begin(&trial, dead));
 	trial_explain(&trial, vm, ret);
 	trial_end(&trial);
+}
+
+struct held_vm {
+	uint32_t at;
+	uint64_t on;
+};
+
+/* The node that has the newest memory of a VM on its way; 0: the VM is not on its way. */
+static uint32_t source_of(const Wire__Vm *vm)
+{
+	if (vm->unmanaged)
+		return 0;
+	if (vm->phase == WIRE__VM__PHASE__GO)
+		return vm->from;
+	return vm->queued || vm->phase == WIRE__VM__PHASE__COPYING ||
+			       vm->phase == WIRE__VM__PHASE__SAVING
+		       ? vm->owner
+		       : 0;
+}
+
+void outlook_hold_back(const struct state *state, struct projected_usage *projected,
+		       const struct failure *failure, struct buf *held)
+{
+	struct assignment *assignment = projected->assignment;
+	uint64_t sources = projected->alive & assignment->nodes;
+	/* A migration can still arrive at a node that only loses a volume or an uplink. */
+	bool are_dead = !failure->volume && failure->kind != FAILURE_UPLINK;
+
+	for (uint32_t v = 0; v < assignment->of->vms_n; v++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
+		uint64_t source = vm_phase_bit(source_of(vm)) & sources, on = assignment->on[v];
+
+		if (!source || !projected_counts(vm))
+			continue;
+		/* A guest in a post-copy may not outlive either node. */
+		if (on & failure->nodes ? !are_dead || vm->by_postcopy : !(source & failure->nodes))
+			continue;
+		buf_append(held, &(struct held_vm){ v, on }, sizeof(struct held_vm));
+		assignment_set(assignment, v, source);
+	}
+}
+
+void outlook_let_go(struct projected_usage *projected, struct buf *held)
+{
+	const struct held_vm *vms = (const void *)held->data;
+
+	for (size_t i = held->len / sizeof(*vms); i-- > 0;)
+		assignment_set(projected->assignment, vms[i].at, vms[i].on);
+	buf_free(held);
 }
 
 size_t outlook_find_hit(const struct state *state, const struct projected_usage *projected,
@@ -175,7 +261,7 @@ void outlook_place(const struct state *state, struct projected_usage *projected,
 		if (!stays || !stays[i])
 			trial.lost[trial.lost_n++] =
 				node_usage_at(&projected->layout, fates[i].vm->id);
-	trial_begin(&trial, failure->nodes);
+	trial_place_by_waves(&trial, trial_begin(&trial, failure->nodes), fates, n);
 	for (size_t i = 0; i < n; i++) {
 		uint32_t at = node_usage_at(&projected->layout, fates[i].vm->id);
 		uint64_t on = projected->assignment->on[at] & ~failure->nodes;
@@ -224,11 +310,16 @@ static void look_at_death(struct outlook *outlook, const struct state *state,
 			  struct projected_usage *now, uint64_t node)
 {
 	struct failure failure = { FAILURE_NODE, node };
+	_cleanup_(freep) struct outlook_cause *causes = NULL;
 	_cleanup_(freep) struct fate *fates = NULL;
-	size_t n = outlook_find_hit(state, now, &failure, &fates);
-	_cleanup_(freep) struct outlook_cause *causes = mem_new_array(struct outlook_cause, n);
+	struct buf held = { 0 };
+	size_t n;
 
+	outlook_hold_back(state, now, &failure, &held);
+	n = outlook_find_hit(state, now, &failure, &fates);
+	causes = mem_new_array(struct outlook_cause, n);
 	outlook_place(state, now, &failure, fates, n, NULL, causes);
+	outlook_let_go(now, &held);
 	for (size_t i = 0; i < n; i++)
 		if (causes[i].nodes || causes[i].lacking)
 			idmap_put(&outlook->causes, fates[i].vm->id,

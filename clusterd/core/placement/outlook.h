@@ -25,6 +25,14 @@ void outlook_cause_free(struct outlook_cause *cause);
 void outlook_explain(const struct state *state, struct projected_usage *projected, uint64_t dead,
 		     uint32_t vm, const char *new_name, struct outlook_cause *ret);
 
+/*
+ * The projection has a migrating or queued VM on its destination. This puts it back on its source
+ * if that node fails, or if the destination dies. Letting go undoes that.
+ */
+void outlook_hold_back(const struct state *state, struct projected_usage *projected,
+		       const struct failure *failure, struct buf *held);
+void outlook_let_go(struct projected_usage *projected, struct buf *held);
+
 /* The VMs that a failure hits, in ascending order and without places. The caller frees them. */
 size_t outlook_find_hit(const struct state *state, const struct projected_usage *projected,
 			const struct failure *failure, struct fate **ret_fates);

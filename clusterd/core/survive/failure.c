@@ -72,6 +72,12 @@ const Wire__Fence *failure_device(const struct state *state, const struct failur
 	return NULL;
 }
 
+/* The voters need no proof to go on without a node that does not vote. */
+bool failure_can_cut_off(const struct state *state, uint32_t node)
+{
+	return proof_can_cut_off(state) || !state_voter(state, node);
+}
+
 const Wire__RingTiming *failure_ring_timing(const struct state *state)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
@@ -156,7 +162,7 @@ static struct failure_times times_of_death(const struct state *state, const stru
 	/* The race for the disk witness does the work of a cut, and is not timed itself. */
 	if (witness_in_force(state))
 		wait_ms += cut.ms;
-	times.has_lun_proof = proof_can_cut_off(state);
+	times.has_lun_proof = failure_can_cut_off(state, id);
 	times.of_luns = (struct span){ wait_ms + cut.ms, cut.is_partial };
 	if (fence) {
 		times.has_node_proof = true;
@@ -232,7 +238,7 @@ bool failure_has_proof(const struct state *state, const struct failure *failure,
 		       const Wire__Vm *vm, uint32_t node)
 {
 	return failure_device(state, failure, node) ||
-	       (proof_can_cut_off(state) && volume_could_cut_off(state, vm)) ||
+	       (failure_can_cut_off(state, node) && volume_could_cut_off(state, vm)) ||
 	       (!vm->unmanaged && proof_needs_no_device(state, state_node(state, node)));
 }
 

@@ -42,6 +42,9 @@ bool failure_hits(const struct failure *failure, const Wire__Vm *vm);
 const Wire__Fence *failure_device(const struct state *state, const struct failure *failure,
 				  uint32_t node);
 
+/* Could the others cut the node off from its LUNs without a power-off? */
+bool failure_can_cut_off(const struct state *state, uint32_t node);
+
 /* Would a tested device, a cut from its LUNs or the node's lease prove that the VM has ended? */
 bool failure_has_proof(const struct state *state, const struct failure *failure,
 		       const Wire__Vm *vm, uint32_t node);

@@ -40,9 +40,11 @@ static void forecast_vms(const struct core *core, struct failure failure, uint32
 {
 	size_t n, most = wire_list_max(&wire__forecast__descriptor, "vms");
 	_cleanup_(freep) struct fate *fates = NULL;
+	_cleanup_(buf_free) struct buf held = { 0 };
 	struct projected_usage now;
 
 	projected_make(core->state, &core->loads, core->standing.epoch_nodes, &now);
+	outlook_hold_back(core->state, &now, &failure, &held);
 	n = outlook_find_hit(core->state, &now, &failure, &fates);
 	outlook_place(core->state, &now, &failure, fates, n, NULL, NULL);
 	projected_free(&now);

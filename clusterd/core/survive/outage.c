@@ -45,7 +45,7 @@ bool outage_has_nfs_locks(const struct state *state, const Wire__Vm *vm)
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (!volume->wwid[0] && volume_is_mounted(volume) && stranded_hits(volume, vm))
+		if (!volume->wwid[0] && stranded_hits(volume, vm))
 			return true;
 	}
 	return false;
@@ -92,20 +92,20 @@ static int compare_id_with_fate(const void *id, const void *fate)
 	return a < b ? -1 : a > b;
 }
 
-static struct fate *fate_of(const struct timetable *table, uint64_t vm)
+const struct fate *outage_fate_of(const struct fate *fates, size_t n, uint64_t vm)
 {
-	return bsearch(&vm, table->fates, table->n, sizeof(struct fate), compare_id_with_fate);
+	return bsearch(&vm, fates, n, sizeof(*fates), compare_id_with_fate);
 }
 
 /* Passes depths down the chains of after=, and ranks up. Returns whether any has changed. */
-static bool relax_turns(const struct timetable *table, struct turn *turns)
+static bool relax_turns(const struct fate *fates, size_t n, struct turn *turns)
 {
 	bool has_changed = false;
 
-	for (struct turn *turn = turns; turn < turns + table->n; turn++)
-		for (size_t i = 0; i < turn->fate->vm->n_after; i++) {
-			const struct fate *fate = fate_of(table, turn->fate->vm->after[i]);
-			struct turn *first = fate ? &turns[fate - table->fates] : NULL;
+	for (size_t t = 0; t < n; t++)
+		for (size_t i = 0; i < fates[t].vm->n_after; i++) {
+			const struct fate *fate = outage_fate_of(fates, n, fates[t].vm->after[i]);
+			struct turn *first = fate ? &turns[fate - fates] : NULL, *turn = &turns[t];
 
 			if (!first)
 				continue;
@@ -115,6 +115,28 @@ static bool relax_turns(const struct timetable *table, struct turn *turns)
 			first->is_awaited = true;
 		}
 	return has_changed;
+}
+
+/* One turn for each fate, not yet bound to it. The caller frees them. */
+static struct turn *rank_turns(const struct fate *fates, size_t n)
+{
+	struct turn *turns = mem_new_array(struct turn, n);
+
+	for (size_t i = 0; i < n; i++)
+		turns[i].rank = node_usage_priority(fates[i].vm);
+	for (size_t pass = 0; pass < n && relax_turns(fates, n, turns); pass++)
+		continue;
+	return turns;
+}
+
+int *outage_ranks(const struct fate *fates, size_t n)
+{
+	_cleanup_(freep) struct turn *turns = rank_turns(fates, n);
+	int *ranks = mem_new_array(int, n);
+
+	for (size_t i = 0; i < n; i++)
+		ranks[i] = turns[i].rank;
+	return ranks;
 }
 
 static int compare_turns(const void *x, const void *y)
@@ -186,7 +208,7 @@ static struct span time_after_others(const struct timetable *table, const Wire__
 	struct span time = { free_ms };
 
 	for (size_t i = 0; i < vm->n_after; i++) {
-		const struct fate *first = fate_of(table, vm->after[i]);
+		const struct fate *first = outage_fate_of(table->fates, table->n, vm->after[i]);
 
 		if (first)
 			wait_for_span(&time, first->to ? outage_total(&first->outage)
@@ -220,13 +242,11 @@ static void schedule_start(struct timetable *table, const struct turn *turn)
 
 static void schedule_starts(const struct state *state, struct fate *fates, size_t n)
 {
-	_cleanup_(freep) struct turn *turns = mem_new_array(struct turn, n);
+	_cleanup_(freep) struct turn *turns = rank_turns(fates, n);
 	struct timetable table = { state, fates, n };
 
 	for (size_t i = 0; i < n; i++)
-		turns[i] = (struct turn){ &fates[i], .rank = node_usage_priority(fates[i].vm) };
-	for (size_t pass = 0; pass < n && relax_turns(&table, turns); pass++)
-		continue;
+		turns[i].fate = &fates[i];
 	qsort(turns, n, sizeof(*turns), compare_turns);
 	for (size_t i = 0; i < n; i++) {
 		if (i && turns[i].rank != turns[i - 1].rank)

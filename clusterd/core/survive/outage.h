@@ -28,7 +28,10 @@ struct outage_times {
 };
 struct span outage_total(const struct outage_times *outage);
 
-/* Whether its start waits for an NFS lease, whose length the cluster does not know. */
+/*
+ * Whether its start waits for a lease of a file server, whose length the cluster does not know. A
+ * directory volume is on such a server, too.
+ */
 bool outage_has_nfs_locks(const struct state *state, const Wire__Vm *vm);
 
 /* The fate of a VM that a failure hits. */
@@ -37,6 +40,11 @@ struct fate {
 	uint32_t from, to;		/* nodes; to 0: it does not come back */
 	struct outage_times outage;
 };
+
+/* The fate of that VM among fates in ascending order; NULL: it has none. */
+const struct fate *outage_fate_of(const struct fate *fates, size_t n, uint64_t vm);
+/* For each fate the priority with which it starts: its own, or that of a VM which waits for it. */
+int *outage_ranks(const struct fate *fates, size_t n);
 
 /* Fills in the outages of VMs in ascending order. A VM that no proof would free gets to = 0. */
 void outage_forecast(const struct state *state, const struct failure *failure, struct fate *fates,
