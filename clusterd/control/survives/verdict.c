@@ -122,14 +122,44 @@ static void lose_all(struct survives_verdict *verdict, enum loss_cause cause, co
 		lose_vm(&verdict->losses[i], cause, why);
 }
 
-/* The projection also places VMs that still wait for the proof of an earlier failure. */
-static void find_vms_hit(const struct survives_scene *scene, struct survives_verdict *verdict)
+/* A node that is cut off keeps its VMs, unless it is powered off, ends them or loses their LUNs. */
+static bool outlasts_split(const struct survives_scene *scene, const struct failure *failure,
+			   const struct fate *fate)
 {
-	size_t n = outlook_find_hit(scene->source.state, &scene->projected, &verdict->failure,
-				    &verdict->fates);
+	const struct view_source *source = &scene->source;
+	bool is_on_luns = volume_could_cut_off(source->state, fate->vm);
+	char why[JUDGE_WHY_SIZE];
 
+	return !protect_is_proven(source, failure, fate->from, is_on_luns, why, sizeof(why)) &&
+	       !self_fence_has_lease(state_node(source->state, fate->from));
+}
+
+static bool is_hit(const struct survives_scene *scene, const struct survives_verdict *verdict,
+		   const struct fate *fate)
+{
+	uint64_t node = plan_bit(fate->from);
+
+	/* The projection also places VMs that still wait for the proof of an earlier failure. */
+	if (vm_phase_bit(fate->vm->owner) & ~scene->projected.alive)
+		return false;
+	if (node & verdict->failure.nodes)
+		return verdict->failure.kind != FAILURE_LINK ||
+		       !outlasts_split(scene, &verdict->failure, fate);
+	return !fate->vm->unmanaged &&
+	       (node & verdict->killing || vm_phase_moving((enum vm_phase)fate->vm->phase));
+}
+
+/* Without quorum, VMs on all nodes can be hit. */
+static void find_vms_hit(struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	struct failure wider = verdict->failure;
+	size_t n;
+
+	wider.nodes |= verdict->goes_on ? 0 : scene->nodes;
+	outlook_hold_back(scene->source.state, &scene->projected, &wider, &verdict->held);
+	n = outlook_find_hit(scene->source.state, &scene->projected, &wider, &verdict->fates);
 	for (size_t i = 0; i < n; i++)
-		if (!(vm_phase_bit(verdict->fates[i].vm->owner) & ~scene->projected.alive))
+		if (is_hit(scene, verdict, &verdict->fates[i]))
 			verdict->fates[verdict->n++] = verdict->fates[i];
 	verdict->losses = mem_new_array(struct vm_loss, verdict->n);
 }
@@ -214,35 +244,77 @@ static void place_survivors(struct survives_scene *scene, struct survives_verdic
 
 /* ---------------------------------------------------------------- the kinds of failures */
 
-static void judge_death(const struct survives_scene *scene, struct survives_verdict *verdict)
+/* The nodes that hold a lease. A voter that is assumed to be off has ended those that need it. */
+static uint64_t nodes_with_lease(const struct survives_scene *scene)
+{
+	const struct view_source *source = &scene->source;
+	uint64_t voters = derived_voters(source), nodes = 0;
+
+	for (uint64_t left = scene->nodes; left; left &= left - 1) {
+		uint64_t node = left & -left, others = voters & scene->nodes & ~node;
+
+		if (self_fence_has_lease(state_node(source->state, plan_lowest(node))) &&
+		    (!(voters & source->standing.ring & ~scene->nodes) ||
+		     2 * __builtin_popcountll(others) > __builtin_popcountll(voters)))
+			nodes |= node;
+	}
+	return nodes;
+}
+
+/* A lease is renewed by a majority of the voters, whether or not they have a quorum otherwise. */
+static uint64_t nodes_losing_lease(const struct survives_scene *scene, uint64_t dead)
+{
+	uint64_t voters = derived_voters(&scene->source), left = voters & scene->nodes & ~dead;
+
+	return 2 * __builtin_popcountll(left) > __builtin_popcountll(voters)
+		       ? 0
+		       : nodes_with_lease(scene) & ~dead;
+}
+
+/* The cluster cannot see by which network a node reaches its storage, so it assumes the worst. */
+static void say_lease_ends(const struct state *state, uint32_t node, char *ret_why, size_t size)
+{
+	record_linef(ret_why, size, MSG_SURVIVES_LEASE_ENDS);
+	for (size_t i = state_count(state, WIRE__TABLE__TABLE_VOLUME); i-- > 0;) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+
+		if (self_fence_beats_on(state, node, volume))
+			record_linef(ret_why, size, MSG_SURVIVES_LEASE_UNLESS, volume->name);
+	}
+}
+
+static void lose_quorum(struct survives_scene *scene, struct survives_verdict *verdict)
+{
+	find_vms_hit(scene, verdict);
+	for (size_t i = 0; i < verdict->n; i++) {
+		uint32_t node = verdict->fates[i].from;
+		char why[JUDGE_WHY_SIZE];
+
+		if (plan_bit(node) & verdict->failure.nodes)
+			snprintf(why, sizeof(why), "%s", verdict->note);
+		else if (!(plan_bit(node) & verdict->killing))
+			record_linef(why, sizeof(why), MSG_SURVIVES_MOVE_HANGS);
+		else if (verdict->failure.kind == FAILURE_LINK)
+			say_lease_ends(scene->source.state, node, why, sizeof(why));
+		else
+			record_linef(why, sizeof(why), MSG_SURVIVES_LEASE_UNRENEWED);
+		lose_vm(&verdict->losses[i], LOSS_QUORUM, why);
+	}
+}
+
+static void judge_death(struct survives_scene *scene, struct survives_verdict *verdict)
 {
 	verdict->goes_on = protect_goes_on(&scene->source, &verdict->failure, verdict->note,
 					   sizeof(verdict->note));
+	if (!verdict->goes_on) {
+		verdict->killing = nodes_losing_lease(scene, verdict->failure.nodes);
+		lose_quorum(scene, verdict);
+		return;
+	}
 	find_vms_hit(scene, verdict);
-	if (!verdict->goes_on)
-		lose_all(verdict, LOSS_QUORUM, verdict->note);
 	judge_restarts(scene, verdict);
 	for (uint64_t left = verdict->failure.nodes; left; left &= left - 1)
 		judge_proofs(scene, verdict, plan_lowest(left));
-}
-
-/* The nodes that would kill their VMs without a network (doc/self-fencing.md). */
-static uint64_t nodes_losing_lease(const struct survives_scene *scene)
-{
-	const struct state *state = scene->source.state;
-	uint64_t nodes = 0;
-
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
-		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
-
-		if (!volume->for_backups &&
-		    (volume->declared_shared || volume->state == WIRE__VOLUME__STATE__ONLINE))
-			return 0;
-	}
-	for (uint64_t left = scene->nodes; left; left &= left - 1)
-		if (self_fence_has_lease(state_node(state, plan_lowest(left))))
-			nodes |= left & -left;
-	return nodes;
 }
 
 /* The node that keeps a quorum by itself when all are apart; 0: none does. */
@@ -262,10 +334,19 @@ static uint32_t winner_of_split(const struct survives_scene *scene)
 	return isolation_yields(scene->source.state, first, last) ? last : first;
 }
 
-static void judge_link(const struct survives_scene *scene, struct survives_verdict *verdict)
+static bool goes_on_alone(const struct survives_scene *scene, uint32_t node)
+{
+	const struct failure others = { FAILURE_LINK, scene->nodes & ~plan_bit(node) };
+	char why[JUDGE_WHY_SIZE];
+
+	return protect_goes_on(&scene->source, &others, why, sizeof(why));
+}
+
+static void judge_link(struct survives_scene *scene, struct survives_verdict *verdict)
 {
 	const Wire__RingTiming *timing = failure_ring_timing(scene->source.state);
 	uint32_t winner = winner_of_split(scene);
+	uint64_t others = derived_voters(&scene->source) & scene->nodes & ~plan_bit(winner);
 	struct failure *failure = &verdict->failure;
 
 	verdict->is_unknown = !timing;
@@ -273,19 +354,22 @@ static void judge_link(const struct survives_scene *scene, struct survives_verdi
 		record_linef(verdict->note, JUDGE_WHY_SIZE, MSG_SURVIVES_LINKS_UNKNOWN);
 	if (!timing || timing->links & ~(1U << failure->link))
 		return;
+	/* If the voter with the first try cannot fence the other one, that one gets its turn. */
+	if (winner && !goes_on_alone(scene, winner))
+		winner = others ? plan_lowest(others) : 0;
 	failure->nodes = scene->nodes & ~plan_bit(winner);
-	if (winner && protect_goes_on(&scene->source, failure, verdict->note, JUDGE_WHY_SIZE)) {
+	if (winner && goes_on_alone(scene, winner)) {
 		judge_death(scene, verdict);
 		record_linef(verdict->note, JUDGE_WHY_SIZE, MSG_SURVIVES_SPLIT,
 			     node_name(scene->source.state, winner));
 		return;
 	}
-	failure->nodes = nodes_losing_lease(scene);
+	failure->nodes = 0;
+	verdict->killing = nodes_with_lease(scene);
 	verdict->goes_on = false;
 	record_linef(verdict->note, JUDGE_WHY_SIZE, "%s",
-		     failure->nodes ? MSG_SURVIVES_ONE_LINK_LEASE : MSG_SURVIVES_ONE_LINK);
-	find_vms_hit(scene, verdict);
-	lose_all(verdict, LOSS_QUORUM, MSG_SURVIVES_LEASE_ENDS);
+		     verdict->killing ? MSG_SURVIVES_ONE_LINK_LEASE : MSG_SURVIVES_ONE_LINK);
+	lose_quorum(scene, verdict);
 }
 
 static void judge_fence_device(const struct survives_scene *scene, struct survives_verdict *verdict)
@@ -375,7 +459,7 @@ static void judge_path(struct survives_scene *scene, struct survives_verdict *ve
 		judge_stranding(scene, verdict);
 }
 
-static void judge_uplink(const struct survives_scene *scene, struct survives_verdict *verdict)
+static void judge_uplink(struct survives_scene *scene, struct survives_verdict *verdict)
 {
 	find_vms_hit(scene, verdict);
 	for (size_t i = 0; i < verdict->n; i++) {
@@ -414,6 +498,7 @@ void survives_judge(struct survives_scene *scene, const struct failure *failure,
 	}
 	if (ret->n)
 		place_survivors(scene, ret);
+	outlook_let_go(&scene->projected, &ret->held);
 }
 
 bool survives_is_late(const struct survives_verdict *verdict, size_t i)

@@ -49,9 +49,11 @@ struct survives_verdict {
 	bool goes_on, is_unknown;
 	char note[JUDGE_WHY_SIZE];	/* why it does not; else a remark, or "" */
 	const Wire__Vm *bystander;	/* that would prevent a power-off; NULL: none */
+	uint64_t killing;		/* healthy nodes that would lose their leases */
 	struct fate *fates;
 	struct vm_loss *losses;		/* one for each fate */
 	size_t n;
+	struct buf held;		/* see outlook_hold_back() */
 };
 void survives_judge(struct survives_scene *scene, const struct failure *failure,
 		    struct survives_verdict *ret);

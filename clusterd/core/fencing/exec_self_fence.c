@@ -136,10 +136,10 @@ static void add_guests(const struct core *core, Wire__BeatsOrder *order)
  * yet. A directory that the cluster does not mount is there by itself. A volume that the node has
  * to let go of is not touched any more: its agent waits for that.
  */
-static bool carries_beats(const struct core *core, const Wire__Volume *volume)
+bool self_fence_beats_on(const struct state *state, uint32_t node, const Wire__Volume *volume)
 {
-	const Wire__VolumeMember *member = volume_member(volume, core->node);
-	const Wire__Node *self = state_node(core->state, core->node);
+	const Wire__VolumeMember *member = volume_member(volume, node);
+	const Wire__Node *self = state_node(state, node);
 
 	/* A store of backups may be slow, and must not displace a volume that VMs depend on. */
 	if (volume->want != WIRE__VOLUME__WANT__WANT_ONLINE || !volume_is_for(volume, self) ||
@@ -149,7 +149,7 @@ static bool carries_beats(const struct core *core, const Wire__Volume *volume)
 		return volume->declared_shared;
 	return member && member->incarnation == self->incarnation &&
 	       member->right == WIRE__VOLUME_MEMBER__RIGHT__ADMITTED && !member->let_go &&
-	       !volume_is_of_before(core->state, volume);
+	       !volume_is_of_before(state, volume);
 }
 
 static void add_volume(const struct core *core, const Wire__Volume *volume, Wire__BeatsOrder *order)
@@ -182,7 +182,8 @@ static void add_volumes(const struct core *core, Wire__BeatsOrder *order)
 			const Wire__Volume *volume =
 				state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
 
-			if ((volume->n_nodes > 0) == (of_some > 0) && carries_beats(core, volume))
+			if ((volume->n_nodes > 0) == (of_some > 0) &&
+			    self_fence_beats_on(core->state, core->node, volume))
 				add_volume(core, volume, order);
 		}
 }

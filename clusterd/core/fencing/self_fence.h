@@ -61,6 +61,8 @@ bool self_fence_has_lease(const Wire__Node *node);
  * it and did not (power_test.h), until it has: a boot mends no watchdog.
  */
 bool self_fence_is_armed(const Wire__Node *node);
+/* Could the node write its heartbeats to that volume when it has no network? */
+bool self_fence_beats_on(const struct state *state, uint32_t node, const Wire__Volume *volume);
 /* Is the node lost, and does its silence prove something once it has lasted? */
 bool self_fence_is_awaited(const Wire__Node *node);
 
