@@ -321,3 +321,5 @@ tests_unit_clusterd_store_test_backup_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread
 EXTRA_DIST += tests/unit/data/released
 unit_tests += tests/unit/clusterd/control/test_survives
 tests_unit_clusterd_control_test_survives_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/control/test_survives_drawn
+tests_unit_clusterd_control_test_survives_drawn_LDADD = tests/trace/libtrace.a $(LDADD)

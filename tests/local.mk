@@ -71,6 +71,8 @@ check_LIBRARIES += %D%/trace/libtrace.a
 	%D%/trace/host.h \
 	%D%/trace/copies.c \
 	%D%/trace/copies.h \
+	%D%/trace/drawn_cluster.c \
+	%D%/trace/drawn_cluster.h \
 	%D%/trace/backups.c \
 	%D%/trace/backups.h \
 	%D%/trace/peers.c \

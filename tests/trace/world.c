@@ -396,6 +396,7 @@ static bool fence_now(struct world *world)
 	Wire__Mark mark = WIRE__MARK__INIT, *marks = &mark;
 	unsigned node, target;
 	bool status, cut, on, was_off;
+	const char *fails;
 	uint64_t ask;
 
 	if (!world->fences_n)
@@ -403,6 +404,7 @@ static bool fence_now(struct world *world)
 	node = world->fences[0].node;
 	ask = world->fences[0].ask;
 	target = world->fences[0].target;
+	fails = world->machines[target].device_is_dead ? "not run: no answer" : world->fence_fails;
 	if (world->machines[target].plug)
 		target = world->machines[target].plug;
 	status = world->fences[0].status;
@@ -412,7 +414,7 @@ static bool fence_now(struct world *world)
 		return true;
 	}
 	take_fence(world, 0);
-	cut = !status && !world->fence_fails && !world->machines[target].miswired;
+	cut = !status && !fails && !world->machines[target].miswired;
 	if (cut) {
 		char line[80];
 
@@ -426,15 +428,12 @@ static bool fence_now(struct world *world)
 	}
 	was_off = cut && !world->machines[target].power;
 	on = world->machines[target].power && !world->machines[target].miswired && !cut;
-	reply.code = world->fence_fails ? WIRE__AGENT_REPLY__CODE__FAILED
-		     : on	       ? WIRE__AGENT_REPLY__CODE__ON
-				       : WIRE__AGENT_REPLY__CODE__OFF;
-	reply.text = (char *)(world->fence_fails ? world->fence_fails
-			      : on		 ? "on"
-			      : was_off		 ? "off"
-						 : "power is off");
-	mark.what = (char *)(status || (world->fence_fails && strstr(world->fence_fails, "not run"))
-				     ? "metadata ended" : "off asked");
+	reply.code = fails ? WIRE__AGENT_REPLY__CODE__FAILED
+		     : on  ? WIRE__AGENT_REPLY__CODE__ON
+			   : WIRE__AGENT_REPLY__CODE__OFF;
+	reply.text = (char *)(fails ? fails : on ? "on" : was_off ? "off" : "power is off");
+	mark.what = (char *)(status || (fails && strstr(fails, "not run")) ? "metadata ended"
+									   : "off asked");
 	reply.marks = &marks;
 	reply.n_marks = 1;
 	/* The device answers long before corosync misses the node. */

@@ -138,6 +138,9 @@ void world_copy_ring(struct world *world, unsigned from, unsigned to);
 uint64_t world_ring_file(const struct world *world, unsigned node);
 uint64_t world_ring_runs(const struct world *world, unsigned node);
 
+/* The node's daemon learns that Corosync has one link. */
+void world_tell_links(struct world *world, unsigned node);
+
 /* The version of Corosync that is installed there; at first "3.1.7"; "": it is too slow to say. */
 void world_set_up(struct world *world, unsigned node, const char *corosync);
 

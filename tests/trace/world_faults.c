@@ -109,6 +109,20 @@ void world_load(struct world *world, unsigned node, Wire__Load *load)
 	world_news(world, node, &news);
 }
 
+void world_tell_links(struct world *world, unsigned node)
+{
+	Wire__RingTiming timing = WIRE__RING_TIMING__INIT;
+	Wire__SilentNodes silent = WIRE__SILENT_NODES__INIT;
+	Wire__AgentNews news = WIRE__AGENT_NEWS__INIT;
+
+	timing.notice_ms = 1;
+	timing.links = 1;
+	silent.timing = &timing;
+	news.body_case = WIRE__AGENT_NEWS__BODY_SILENT;
+	news.silent = &silent;
+	world_news(world, node, &news);
+}
+
 void world_kill_agent(struct world *world, unsigned node)
 {
 	world_stop_agent(world, node);

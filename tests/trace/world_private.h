@@ -29,6 +29,7 @@ struct machine {
 	enum leave left;
 	bool miswired; /* its device switches something that is off */
 	unsigned plug; /* or that node; 0: its own */
+	bool device_is_dead; /* its fence device does not answer */
 	bool silent; /* its agent tells nothing by itself */
 	bool spoiled; /* its core's state was tampered with */
 	uint64_t lags_ms;    /* what is sent reaches it then; 0: as the others */
