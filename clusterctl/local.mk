@@ -307,6 +307,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/report/show_load.c \
 	%D%/report/show_outage.c \
 	%D%/report/show_outage.h \
+	%D%/report/show_survival.c \
+	%D%/report/show_survival.h \
 	%D%/report/snapshot_steps.c \
 	%D%/report/snapshot_steps.h \
 	%D%/report/start_failure.c \
@@ -512,6 +514,7 @@ unit_tests += \
 	tests/unit/clusterctl/vm/test_file_type \
 	tests/unit/clusterctl/vm/test_settings_compare \
 	tests/unit/clusterctl/report/test_change \
+	tests/unit/clusterctl/report/test_show_survival \
 	tests/unit/clusterctl/cli/test_parse \
 	tests/unit/clusterctl/cli/test_complete \
 	tests/unit/clusterctl/import/test_new_vm \

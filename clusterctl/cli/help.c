@@ -39,11 +39,7 @@ void cli_write_synopsis(const struct cli_command *command, FILE *out)
 	}
 }
 
-/*
- * Writes text in lines of at most HELP_COLUMNS, each with an indent. at: the column in which the
- * first one starts.
- */
-static void write_wrapped(const char *text, int at, int indent, FILE *out)
+void cli_write_wrapped(const char *text, int at, int indent, FILE *out)
 {
 	int column = at;
 
@@ -78,7 +74,7 @@ static void write_row(const char *head, const char *brief, FILE *out)
 		fprintf(out, "\n");
 		at = 0;
 	}
-	write_wrapped(brief, at, BRIEF_COLUMN, out);
+	cli_write_wrapped(brief, at, BRIEF_COLUMN, out);
 }
 
 static void write_options(const struct cli_option *options, size_t max, FILE *out)
@@ -122,7 +118,7 @@ static void write_command(const struct cli *cli, const struct cli_command *comma
 	fprintf(out, "Usage: %s ", cli->program);
 	cli_write_synopsis(command, out);
 	fprintf(out, "\n\n");
-	write_wrapped(command->help, 0, 0, out);
+	cli_write_wrapped(command->help, 0, 0, out);
 	if (command->keys)
 		write_keys(command->keys, out);
 	fprintf(out, "\nOptions:\n");

@@ -230,4 +230,10 @@ extern const char secret_advice[];
 /* Adds an option of its command to a copy of a call. The last value of an option counts. */
 void cli_give(struct cli_call *call, const char *name, const char *value);
 
+/*
+ * Writes text in lines as wide as those of the help, each with an indent. at: the column in which
+ * the first one starts.
+ */
+void cli_write_wrapped(const char *text, int at, int indent, FILE *out);
+
 #endif

@@ -10,6 +10,7 @@
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/show_outage.h"
+#include "clusterctl/report/show_survival.h"
 
 /* With more rows, only those that are not survived are shown. */
 enum { ROWS_SHOWN = 40 };
@@ -21,6 +22,7 @@ static const char *const blind_spots[] = {
 	"shared power strips, switches and cables, unless a failure domain stands for them",
 	"a link of Corosync that is already down (corosync-cfgtool -s shows that)",
 	"a second failure during the first",
+	"a network disk that is on no volume, such as one of Ceph, and its servers",
 	"the boot of a guest without ready=, and its longer boot after a crash",
 };
 
@@ -96,11 +98,28 @@ static void print_headline(const json_t *rows)
 	printf("%s: of %zu possible failure%s, ", stops ? "CRITICAL" : costs ? "WARNING" : "OK",
 	       all, all == 1 ? "" : "s");
 	if (stops)
-		printf("%zu would stop the cluster%s", stops, costs ? ", and " : "\n");
+		printf("%zu would cost the quorum%s", stops, costs ? ", and " : "\n");
 	if (costs)
-		printf("%zu would leave VMs down or late that could fail over\n", costs);
+		printf("%zu would prevent or delay a failover\n", costs);
 	if (!stops && !costs)
-		printf("none would stop the cluster, or leave a VM down that could fail over\n");
+		printf("none would cost the quorum or prevent a failover\n");
+}
+
+static void print_summary(const json_t *rows)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+	_cleanup_(freep) char *lines = NULL;
+	char *rest, *line;
+
+	show_survival_summary(rows, &text);
+	rest = lines = mem_strdup(buf_str(&text));
+	printf("\n");
+	/* A command is not wrapped, so that it can be copied. */
+	while ((line = strsep(&rest, "\n")) && *line)
+		if (strncmp(line, SURVIVAL_REMEDY, strlen(SURVIVAL_REMEDY)) == 0)
+			printf("    %s\n", line);
+		else
+			cli_write_wrapped(line, 0, 0, stdout);
 }
 
 static void add_survival(struct table *table, const json_t *row)
@@ -198,7 +217,8 @@ static void print_survivals(struct ctl *ctl, const json_t *rows)
 	if (is_partial)
 		printf("\n\"At least\" means that a part was never measured; --show FAILURE says "
 		       "which. Each start\nof a VM is measured, and so is each real power-off "
-		       "(clusterctl validate fencing --switch NODE).\n");
+		       "(clusterctl validate fencing --switch NODE).\nThe wait for the locks of a "
+		       "file server is never known.\n");
 }
 
 static void print_blind_spots(const struct cli_call *call)
@@ -244,6 +264,12 @@ int cmd_survives(struct ctl *ctl, const struct cli_call *call)
 	if (cli_has(call, "while"))
 		printf("This assumes that %s is %s.\n", cli_word(call, 0),
 		       strcmp(cli_value(call, "while"), "off") ? "drained" : "switched off");
+	if (!cli_has(call, "show") || cli_has(call, "brief"))
+		print_summary(rows);
+	if (cli_has(call, "brief")) {
+		printf("\nWithout --brief, a table and the limits of this forecast follow.\n");
+		return (int)level;
+	}
 	print_survivals(ctl, rows);
 	print_blind_spots(call);
 	return (int)level;

@@ -29,14 +29,15 @@ static const struct cli_command commands[] = {
 			{ "show", "FAILURE", "show every VM of one failure, like node/n1" },
 			{ "ignore", "FAILURE,...", "leave out these failures, or kinds like link" },
 			{ "all", NULL, "also list the survived failures of a large cluster" },
+			{ "brief", NULL, "show only the summary, without the table" },
 		},
 		.run = cmd_survives,
 		.brief = "show what happens if anything fails",
-		.help = "Shows one row for each thing that can fail: a node, its power and BMC, a "
-			"failure domain, a link, a fence device, a node's path to a volume, a "
-			"volume, and an uplink. The exit status is 0 if all is survived, 1 if VMs "
-			"would be down or late, 2 if the cluster would stop, and 3 if that is "
-			"unknown.",
+		.help = "Shows a summary, and one row for each thing that can fail: a node, its "
+			"power and BMC, a failure domain, a link, a fence device, a node's path to "
+			"a volume, a volume, and an uplink. The exit status is 0 if all is "
+			"survived, 1 if VMs would be down or late, 2 if the cluster would lose its "
+			"quorum, and 3 if that is unknown.",
 		.example = "  clusterctl survives\n"
 			   "  clusterctl survives --show power/n1\n"
 			   "  clusterctl survives --while drain n2",

@@ -20,6 +20,8 @@ char *show_span(json_int_t ms, bool is_partial)
 char *show_outage(const json_t *outage)
 {
 	static const char *const parts[] = { "notice", "proof", "after", "turn", "start", "boot" };
+	static const char *const words[] = { "detection",    "fencing", "after=",
+					     "other starts", "start",	"boot" };
 	const json_t *unknown = json_object_get(outage, "unknown");
 	_cleanup_(freep) char *total =
 		show_span(field_number(outage, "total_ms"), json_array_size(unknown));
@@ -31,7 +33,7 @@ char *show_outage(const json_t *outage)
 		_cleanup_(freep) char *span = show_span(field_number(outage, field), is_partial);
 
 		if (is_partial || field_number(outage, field))
-			buf_printf(&text, "%s%s %s", text.len ? ", " : "", parts[i], span);
+			buf_printf(&text, "%s%s %s", text.len ? ", " : "", words[i], span);
 	}
 	if (!field_number(outage, "boot_ms") && !field_lists(unknown, "boot"))
 		buf_append_str(&text, "; no boot is counted");

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterctl/report/show_survival.h"
+
+#include <string.h>
+
+#include "api/json_field.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/report/show_outage.h"
+
+enum { NAMES_MAX = 3 };
+
+/* The worst comes first. */
+enum consequence { NO_QUORUM, DOWN, UNKNOWN, LATE, NO_DISKS, OPTED_OUT, BACK, NOTHING, ALL };
+
+static const struct {
+	const char *kind, *subject, *verb;
+} failures[] = {
+	{ "node", "node", "crashes" },
+	{ "power", "node", "loses power" },
+	{ "domain", "failure domain", "fails" },
+	{ "link", "network of Corosync", "fails" },
+	{ "fence", "fence device", "fails" },
+	{ "path", "node", "loses a volume" },
+	{ "volume", "volume", "fails" },
+	{ "uplink", "bridge", "loses its uplink" },
+};
+
+static enum consequence consequence_of(const json_t *row)
+{
+	if (!field_true(row, "goes_on"))
+		return NO_QUORUM;
+	if (field_number(row, "late"))
+		return field_number(row, "lost") ? DOWN : LATE;
+	if (!field_is(row, "level", "ok"))
+		return field_number(row, "lost") ? DOWN : UNKNOWN;
+	if (field_number(row, "lost"))
+		return field_is(row, "kind", "volume") ? NO_DISKS : OPTED_OUT;
+	return field_number(row, "back") ? BACK : NOTHING;
+}
+
+/* The rows of one consequence, joined. */
+struct toll {
+	struct buf causes, remedies;
+	json_int_t lost, late, back_ms;
+	bool is_partial;
+};
+
+static void raise_to(json_int_t *most, json_int_t value)
+{
+	*most = value > *most ? value : *most;
+}
+
+static void add_row(struct toll *toll, const json_t *row)
+{
+	raise_to(&toll->lost, field_number(row, "lost"));
+	raise_to(&toll->late, field_number(row, "late"));
+	raise_to(&toll->back_ms, field_number(row, "back_ms"));
+	toll->is_partial |= field_true(row, "partial");
+}
+
+/* The first row of a kind stands for the remedies of the others. */
+static void add_remedy(struct toll *toll, const json_t *row, bool *has_remedy)
+{
+	_cleanup_(freep) char *line = mem_printf(SURVIVAL_REMEDY "%s\n", field_text(row, "remedy"));
+
+	if (*has_remedy || !*field_text(row, "remedy"))
+		return;
+	*has_remedy = true;
+	if (!strstr(buf_str(&toll->remedies), line))
+		buf_append_str(&toll->remedies, line);
+}
+
+static void add_kind(struct toll *toll, const json_t *rows, size_t f, enum consequence consequence)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+	size_t i, all = 0, n = 0;
+	bool has_remedy = consequence > LATE;
+	const json_t *row;
+
+	json_array_foreach(rows, i, row) {
+		if (!field_is(row, "kind", failures[f].kind))
+			continue;
+		all++;
+		if (consequence_of(row) != consequence)
+			continue;
+		add_row(toll, row);
+		add_remedy(toll, row, &has_remedy);
+		if (n++ < NAMES_MAX)
+			buf_printf(&names, "%s%s", names.len ? ", " : "",
+				   field_text(row, "failure"));
+	}
+	/* The failure of an idle node is not worth a sentence beside that of a busy one. */
+	if (!n || (consequence == NOTHING && n < all))
+		return;
+	if (n > NAMES_MAX)
+		buf_printf(&names, " and %zu more", n - NAMES_MAX);
+	buf_append_str(&toll->causes, toll->causes.len ? ", or if " : "If ");
+	if (n == all && n > 1)
+		buf_printf(&toll->causes, "any %s %s", failures[f].subject, failures[f].verb);
+	else
+		buf_printf(&toll->causes, "a %s %s (%s)", failures[f].subject, failures[f].verb,
+			   buf_str(&names));
+}
+
+/* "1 VM stays", "up to 3 VMs stay" */
+static void say_vms(struct buf *text, json_int_t n, const char *of_one, const char *of_more)
+{
+	if (n == 1)
+		buf_printf(text, "1 VM %s", of_one);
+	else
+		buf_printf(text, "up to %" JSON_INTEGER_FORMAT " VMs %s", n, of_more);
+}
+
+static void say_effect(const struct toll *toll, enum consequence consequence, struct buf *text)
+{
+	_cleanup_(freep) char *time = show_span(toll->back_ms, toll->is_partial);
+
+	switch (consequence) {
+	case NO_QUORUM:
+		buf_append_str(text, "the cluster loses its quorum and restarts no VM");
+		buf_append_str(text, toll->lost ? ", and " : ", but the VMs keep running");
+		if (toll->lost)
+			say_vms(text, toll->lost, "goes down", "go down");
+		break;
+	case DOWN:
+		say_vms(text, toll->lost, "stays down", "stay down");
+		break;
+	case UNKNOWN:
+		buf_append_str(text, "the outcome is unknown");
+		break;
+	case LATE:
+		say_vms(text, toll->late, "comes", "come");
+		buf_append_str(text, " back later than the setting back= allows");
+		break;
+	case NO_DISKS:
+		say_vms(text, toll->lost, "is", "are");
+		buf_append_str(text, " down until it is back, which no failover can prevent");
+		break;
+	case OPTED_OUT:
+		say_vms(text, toll->lost, "that is", "that are");
+		buf_printf(text, " not set to fail over %s down, and any others come back",
+			   toll->lost == 1 ? "stays" : "stay");
+		break;
+	case BACK:
+		buf_append_str(text, "the VMs come back by themselves");
+		if (toll->back_ms)
+			buf_printf(text, "; in the worst case that takes %s", time);
+		break;
+	default:
+		buf_append_str(text, "no VM goes down");
+	}
+}
+
+void show_survival_summary(const json_t *rows, struct buf *text)
+{
+	for (enum consequence consequence = 0; consequence < ALL; consequence++) {
+		struct toll toll = { 0 };
+
+		for (size_t f = 0; f < ARRAY_SIZE(failures); f++)
+			add_kind(&toll, rows, f, consequence);
+		if (toll.causes.len) {
+			buf_printf(text, "%s, ", buf_str(&toll.causes));
+			say_effect(&toll, consequence, text);
+			buf_printf(text, ".\n%s", buf_str(&toll.remedies));
+		}
+		buf_free(&toll.causes);
+		buf_free(&toll.remedies);
+	}
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the sentences with which clusterctl survives begins. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "clusterctl/report/show_survival.h"
+#include "tests/unit/unit.h"
+
+static json_t *add(json_t *rows, const char *failure, const char *level, int lost, int back,
+		   const char *remedy)
+{
+	_cleanup_(freep) char *kind = mem_strndup(failure, strcspn(failure, "/"));
+	json_t *row = json_pack("{s:s,s:s,s:s,s:b,s:i,s:i,s:i,s:s}", "failure", failure, "kind",
+				kind, "level", level, "goes_on", strcmp(level, "critical") != 0,
+				"lost", lost, "back", back, "back_ms", 6000 * back, "remedy",
+				remedy);
+
+	json_array_append_new(rows, row);
+	return row;
+}
+
+static bool is_summed_up_as(const json_t *rows, const char *expected)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+
+	show_survival_summary(rows, &text);
+	if (strcmp(buf_str(&text), expected) == 0)
+		return true;
+	fputs(buf_str(&text), stderr);
+	return false;
+}
+
+static void test_first_cluster(void)
+{
+	json_auto_t *rows = json_array();
+
+	add(rows, "node/n1", "ok", 0, 1, "");
+	json_object_set_new(add(rows, "node/n2", "ok", 0, 2, ""), "partial", json_true());
+	add(rows, "node/n3", "ok", 0, 0, "");
+	add(rows, "power/n1", "warning", 1, 0, "mend power");
+	add(rows, "power/n2", "warning", 2, 0, "mend power");
+	add(rows, "power/n3", "ok", 0, 0, "");
+	add(rows, "link/0", "critical", 0, 0, "mend link");
+	add(rows, "fence/bmc-n1", "ok", 0, 0, "");
+	add(rows, "fence/bmc-n2", "ok", 0, 0, "");
+	add(rows, "path/n1/vms", "warning", 1, 0, "mend path");
+	add(rows, "path/n2/vms", "warning", 2, 0, "mend path");
+	add(rows, "volume/vms", "ok", 3, 0, "back up");
+	CU_ASSERT(is_summed_up_as(
+		rows,
+		"If a network of Corosync fails (link/0), the cluster loses its quorum and "
+		"restarts no VM, but the VMs keep running.\n"
+		"Remedy: mend link\n"
+		"If a node loses power (power/n1, power/n2), or if any node loses a volume, up to "
+		"2 VMs stay down.\n"
+		"Remedy: mend power\n"
+		"Remedy: mend path\n"
+		"If a volume fails (volume/vms), up to 3 VMs are down until it is back, which no "
+		"failover can prevent.\n"
+		"If a node crashes (node/n1, node/n2), the VMs come back by themselves; in the "
+		"worst case that takes at least 12 s.\n"
+		"If any fence device fails, no VM goes down.\n"));
+}
+
+static void test_other_consequences(void)
+{
+	json_auto_t *rows = json_array();
+
+	add(rows, "node/n1", "ok", 1, 1, "");
+	json_object_set_new(add(rows, "node/n2", "warning", 0, 2, ""), "late", json_integer(1));
+	for (char n = '1'; n <= '5'; n++)
+		add(rows, (char[]){ 'p', 'o', 'w', 'e', 'r', '/', n, 0 }, "critical", 6, 0, "");
+	add(rows, "power/6", "ok", 0, 0, "");
+	add(rows, "link/0", "warning", 0, 0, "");
+	CU_ASSERT(is_summed_up_as(
+		rows,
+		"If a node loses power (power/1, power/2, power/3 and 2 more), the cluster loses "
+		"its quorum and restarts no VM, and up to 6 VMs go down.\n"
+		"If a network of Corosync fails (link/0), the outcome is unknown.\n"
+		"If a node crashes (node/n2), 1 VM comes back later than the setting back= "
+		"allows.\n"
+		"If a node crashes (node/n1), 1 VM that is not set to fail over stays down, and "
+		"any others come back.\n"));
+}
+
+UNIT_MAIN("clusterctl/report/show_survival", { "the first cluster", test_first_cluster },
+	  { "other consequences", test_other_consequences })
