@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/spec/plan.h"
+#include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "domain/device/disk_limits.h"
@@ -58,10 +59,19 @@ static bool disk_read_image(struct spec_plan *plan, const char *word, struct ima
 {
 	_cleanup_(freep) char *path = spec_find_image(plan, word, ret_error);
 	_cleanup_(buf_free) struct buf why = { 0 };
+	const struct file_wrapping *wrapping = path ? file_type_wrapping(path) : NULL;
 
 	if (!path)
 		return false;
-	return image_read(path, present_disk_format(path), ret, &why) == 0 ||
+	/* A plan must know the size of the disk, and must not write a file to learn it. */
+	if (wrapping && wrapping->package)
+		return CTL_REFUSE(ret_error, "invalid", "the image %s cannot be used, because it "
+				  "is compressed with %s: store it with clusterctl image upload, "
+				  "which unpacks it", word, wrapping->name);
+	/* A guest may have written the header, so the image must not lead to other files. */
+	return (file_type_check_disk(path, &why) == 0 &&
+		(wrapping ? image_read_alone(path, wrapping->name, ret, &why)
+			  : image_read(path, present_disk_format(path), ret, &why)) == 0) ||
 	       CTL_REFUSE(ret_error, "invalid", "the image %s cannot be used: %s", word,
 			  buf_str(&why));
 }

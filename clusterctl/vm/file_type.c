@@ -5,11 +5,13 @@
 #include "base/mem.h"
 #include "clusterctl/cli/text_encoding.h"
 #include "clusterctl/vm/ova.h"
+#include "clusterctl/vm/vhd.h"
 #include "domain/foreign_vm.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -27,17 +29,56 @@ file_type_refuse(struct buf *why, const char *format, ...)
 
 /* ---- what has a mark of its own ---- */
 
+/* Compressions come first, because their endings come last in a name. */
+static const struct file_wrapping wrappings[] = {
+	{ "gzip", "gzip", ".gz", 0, 2, "\x1f\x8b" },
+	{ "xz", "xz-utils", ".xz", 0, 6, "\xfd\x37zXZ" },
+	{ "zstd", "zstd", ".zst", 0, 4, "\x28\xb5\x2f\xfd" },
+	{ "zstd", "zstd", ".zstd", 0, 4, "\x50\x2a\x4d\x18" }, /* as pzstd begins a file */
+	{ "bzip2", "bzip2", ".bz2", 0, 3, "BZh" },
+	{ "vmdk", NULL, ".vmdk", 0, 4, "KDMV" },
+	{ "vmdk", NULL, ".vmdk", 0, 4, "COWD" },
+	{ "vmdk", NULL, ".vmdk", 0, 21, "# Disk DescriptorFile" },
+	{ "vhdx", NULL, ".vhdx", 0, 8, "vhdxfile" },
+	{ "vdi", NULL, ".vdi", 64, 4, "\x7f\x10\xda\xbe" },
+	{ "qed", NULL, ".qed", 0, 4, "QED\0" },
+	{ "qcow", NULL, ".qcow", 0, 8, "QFI\xfb\0\0\0\1" },
+	{ "parallels", NULL, ".hds", 0, 16, "WithoutFreeSpace" },
+	{ "parallels", NULL, ".hds", 0, 16, "WithouFreSpacExt" },
+	{ "vpc", NULL, ".vhd", 0, 8, "conectix" }, /* file_type_wrapping() needs this row last */
+};
+
+static const struct file_wrapping *wrapping_of(const struct buf *head)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(wrappings); i++)
+		if (head->len >= wrappings[i].at + wrappings[i].size &&
+		    memcmp(head->data + wrappings[i].at, wrappings[i].mark, wrappings[i].size) == 0)
+			return &wrappings[i];
+	return NULL;
+}
+
+char *file_type_bare_name(const char *name)
+{
+	char *bare = mem_strdup(name);
+
+	for (size_t i = 0; i < ARRAY_SIZE(wrappings); i++) {
+		char *dot = strrchr(bare, '.');
+
+		/* No ending of a disk format is shorter than ".raw". */
+		if (dot && strcasecmp(dot, wrappings[i].ending) == 0)
+			snprintf(dot, strlen(dot) + 1, "%s", wrappings[i].package ? "" : ".raw");
+	}
+	return bare;
+}
+
 static enum file_type judge_mark(const struct buf *head, struct buf *why)
 {
 	static const struct {
 		size_t at, size;
 		const char *mark, *what;
 	} others[] = {
-		{ 0, 2, "\x1f\x8b", "compressed: unpack it with gunzip first" },
-		{ 0, 6, "\xfd\x37zXZ", "compressed: unpack it with unxz first" },
 		{ 0, 4, "PK\x03\x04", "compressed: unpack it with unzip first" },
-		{ 0, 4, "\x28\xb5\x2f\xfd", "compressed: unpack it with unzstd first" },
-		{ 0, 3, "BZh", "compressed: unpack it with bunzip2 first" },
+		{ 0, 4, "\x04\x22\x4d\x18", "compressed: unpack it with lz4 -d first" },
 		{ 0, 6, "7z\xbc\xaf\x27\x1c", "compressed: unpack it with 7z x first" },
 		{ 0, 4, "\x89LZO", "compressed: unpack it with lzop -d first" },
 		{ 0, 4, "Rar!", "compressed: unpack it with unrar x first" },
@@ -54,7 +95,12 @@ static enum file_type judge_mark(const struct buf *head, struct buf *why)
 		  "ELF",
 		  "a program" },
 	};
+	const struct file_wrapping *wrapping = wrapping_of(head);
 
+	if (wrapping && wrapping->package) {
+		buf_printf(why, "it is compressed: unpack it with %s -d first", wrapping->name);
+		return BROUGHT_PACKED;
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (head->len >= others[i].at + others[i].size &&
 		    memcmp(head->data + others[i].at, others[i].mark, others[i].size) == 0)
@@ -156,18 +202,45 @@ enum file_type file_type_judge(const struct buf *head, struct buf *why)
 	return text_encoding_is_text(&text) ? judge_text(buf_str(&text), why) : BROUGHT_DISK;
 }
 
-enum file_type file_type_look(const char *path, struct buf *why)
+/* Returns false for an empty file. */
+static bool file_type_read_head(const char *path, struct buf *head)
 {
-	_cleanup_(buf_free) struct buf head = { 0 };
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	ssize_t n = fd < 0 ? -1 : read(fd, buf_reserve(&head, BROUGHT_HEAD), BROUGHT_HEAD);
+	ssize_t n = fd < 0 ? -1 : read(fd, buf_reserve(head, BROUGHT_HEAD), BROUGHT_HEAD);
 
 	if (fd >= 0)
 		close(fd);
-	if (n == 0)
+	head->len = n > 0 ? (size_t)n : 0;
+	return n != 0;
+}
+
+enum file_type file_type_look(const char *path, struct buf *why)
+{
+	_cleanup_(buf_free) struct buf head = { 0 };
+
+	if (!file_type_read_head(path, &head))
 		return file_type_refuse(why, "the file is empty: copy it from the source again");
-	head.len = n > 0 ? (size_t)n : 0;
 	return file_type_judge(&head, why);
+}
+
+const struct file_wrapping *file_type_wrapping(const char *path)
+{
+	_cleanup_(buf_free) struct buf head = { 0 };
+
+	file_type_read_head(path, &head);
+	/* A fixed VHD has its mark only at its end. */
+	return wrapping_of(&head) ?: vhd_look(path) ? &wrappings[ARRAY_SIZE(wrappings) - 1] : NULL;
+}
+
+int file_type_check_disk(const char *path, struct buf *why)
+{
+	enum file_type brought = file_type_look(path, why);
+
+	if (brought == BROUGHT_OVA)
+		buf_append_str(why, "it is an archive (such as an OVA): unpack it with tar first");
+	else if (brought != BROUGHT_DISK && brought != BROUGHT_PACKED && brought != BROUGHT_OTHER)
+		buf_append_str(why, "it is a VM configuration file, not a disk image");
+	return brought == BROUGHT_DISK ? 0 : -EINVAL;
 }
 
 /* ---- directories ---- */

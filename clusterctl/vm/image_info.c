@@ -260,24 +260,6 @@ static int image_run_tool(struct subprocess *tool, struct buf *why)
 	return r == -EINTR ? r : -EINVAL;
 }
 
-/* qemu-img takes every unknown file for a raw disk. */
-static int check_disk(const char *path, struct buf *why)
-{
-	_cleanup_(buf_free) struct buf said = { 0 };
-
-	switch (file_type_look(path, &said)) {
-	case BROUGHT_DISK:
-		return 0;
-	case BROUGHT_OVA:
-		return image_refuse(why,
-				    "it is an archive (such as an OVA): unpack it with tar first");
-	case BROUGHT_OTHER:
-		return image_refuse(why, "%s", buf_str(&said));
-	default:
-		return image_refuse(why, "it is a VM configuration file, not a disk image");
-	}
-}
-
 /* A link could lead anywhere, and a device is not an image file. */
 static int check_beside(const char *path, struct buf *why)
 {
@@ -440,7 +422,7 @@ static int read_one(const char *path, const char *format, const struct span *spa
 	if (r == 0)
 		r = image_complete_check(&image, span->size, why);
 	if (r == 0 && strcmp(image.format, "raw") == 0 && !format && !span->size)
-		r = check_disk(path, why);
+		r = file_type_check_disk(path, why);
 	if (r == 0)
 		*ret = image;
 	else
@@ -494,6 +476,17 @@ static int image_read_checked(const char *path, const char *format, const struct
 int image_read(const char *path, const char *format, struct image *ret, struct buf *why)
 {
 	return image_read_checked(path, format, &(struct span){ 0 }, ret, why);
+}
+
+int image_read_alone(const char *path, const char *format, struct image *ret, struct buf *why)
+{
+	int r = image_read(path, format, ret, why);
+
+	if (r < 0 || (!ret->backing && !ret->parts_n))
+		return r;
+	image_free(ret);
+	return image_refuse(why, "it depends on another file: make a whole image of it with "
+			    "qemu-img convert");
 }
 
 int image_read_within(const char *archive, uint64_t offset, uint64_t size, struct image *ret,

@@ -53,6 +53,8 @@ int image_judge(const char *json, size_t size, const char *path, struct image *r
  * with a sentence.
  */
 int image_read(const char *path, const char *format, struct image *ret, struct buf *why);
+/* Reads an image as image_read() does, but refuses it if it has a backing file or other parts. */
+int image_read_alone(const char *path, const char *format, struct image *ret, struct buf *why);
 
 /* The same of one that lies as it is in an archive: size bytes from an offset on. */
 int image_read_within(const char *archive, uint64_t offset, uint64_t size, struct image *ret,

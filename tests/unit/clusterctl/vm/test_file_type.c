@@ -52,7 +52,8 @@ static void test_judged(void)
 		  "a text file, not a disk image" },
 		{ BYTES("\x14\x20\x28\x01\0\0"), BROUGHT_OTHER, "a Hyper-V configuration file" },
 		{ BYTES("VMA\0\0\0"), BROUGHT_OTHER, "vma extract" },
-		{ BYTES("\x28\xb5\x2f\xfd\0"), BROUGHT_OTHER, "unzstd" },
+		{ BYTES("\x28\xb5\x2f\xfd\0"), BROUGHT_PACKED, "zstd -d" },
+		{ BYTES("\x04\x22\x4d\x18\0"), BROUGHT_OTHER, "lz4 -d" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -66,6 +67,21 @@ static void test_judged(void)
 			printf("\n%.40s: %d, %s\n", cases[i].bytes, (int)brought, buf_str(&why));
 			CU_FAIL("it is something else");
 		}
+	}
+}
+
+static void test_bare_names(void)
+{
+	static const char *const names[][2] = {
+		{ "a.img.xz", "a.img" }, { "a.iso.BZ2", "a.iso" }, { "a.vmdk", "a.raw" },
+		{ "a.vhd.zst", "a.raw" }, { "a.qcow2", "a.qcow2" }, { "a.xz.img", "a.xz.img" },
+		{ "a.tar.gz", "a.tar" }, { ".gz", "" }, { "a", "a" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		_cleanup_(freep) char *bare = file_type_bare_name(names[i][0]);
+
+		CU_ASSERT_STRING_EQUAL(bare, names[i][1]);
 	}
 }
 
@@ -145,4 +161,5 @@ static void test_directory(void)
 }
 
 UNIT_MAIN("clusterctl/vm/file_type", { "directory", test_directory },
+	  { "bare names", test_bare_names },
 	  { "judged", test_judged }, { "plain", test_plain })

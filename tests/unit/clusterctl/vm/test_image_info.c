@@ -250,7 +250,7 @@ static void test_packed(void)
 		const char *magic, *why;
 	} cases[] = {
 		{ 257, "ustar", "unpack it with tar" },
-		{ 0, "\x1f\x8b", "unpack it with gunzip" },
+		{ 0, "\x1f\x8b", "unpack it with gzip -d" },
 		{ 0, "PK\x03\x04", "unpack it with unzip" },
 	};
 
