@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cli/table.h"
+#include "process/clock.h"
 #include "process/run.h"
 #include "wire/limits.h"
 
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 enum { GRACE_MS = 5000 }; /* between SIGTERM and SIGKILL */
+enum { SILENCE_MS = 5 * 60 * 1000, LOOK_MS = 200 };
 enum { LAST_WORDS_MAX = 4096, CAUSE_MAX = 300 }; /* of a tool that talks */
 
 /* ---- signals ---- */
@@ -134,6 +136,31 @@ int subprocess_run(struct subprocess *tool)
 	if (result.timed_out)
 		return subprocess_interrupted() ? -EINTR : -ETIMEDOUT;
 	return tool->status ? -ECHILD : 0;
+}
+
+ssize_t subprocess_read(int stream, uint8_t *piece, size_t size)
+{
+	uint64_t heard_ms = clock_ms();
+	size_t len = 0;
+
+	while (len < size) {
+		ssize_t n;
+
+		if (subprocess_interrupted())
+			return -ECANCELED;
+		if (clock_ms() > heard_ms + SILENCE_MS)
+			return -ETIMEDOUT;
+		if (poll(&(struct pollfd){ .fd = stream, .events = POLLIN }, 1, LOOK_MS) <= 0)
+			continue;
+		n = read(stream, piece + len, size - len);
+		if (n == 0)
+			break;
+		if (n < 0 && errno != EINTR && errno != EAGAIN)
+			return -errno;
+		len += n > 0 ? (size_t)n : 0;
+		heard_ms = clock_ms();
+	}
+	return (ssize_t)len;
 }
 
 void subprocess_free(struct subprocess *tool)

@@ -14,6 +14,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /* 0: no limit. */
 struct subprocess_limits {
@@ -46,6 +47,12 @@ void subprocess_free(struct subprocess *tool);
 
 /* "qemu-img: it says this", one clean line of why that run ended so. The caller frees it. */
 char *subprocess_why(const struct subprocess *tool, int error);
+
+/*
+ * Fills the piece from a stream, unless that ends, and returns its length. -ECANCELED:
+ * subprocess_interrupted(); -ETIMEDOUT: nothing has arrived for 5 minutes.
+ */
+ssize_t subprocess_read(int stream, uint8_t *piece, size_t size);
 
 /* Whether a program of that name is on the path. */
 bool subprocess_is_there(const char *name);

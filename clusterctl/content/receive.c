@@ -7,7 +7,6 @@
 #include <poll.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
@@ -20,17 +19,14 @@
 #include "clusterctl/content/listing.h"
 #include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/staging.h"
 #include "domain/boot_medium.h"
 #include "file/file.h"
 #include "image/qcow2.h"
-#include "process/clock.h"
 
 enum { NAME_MAX_LEN = 200, PIECE = 1 << 20, FLUSH_BYTES = 64 << 20, DIGEST_MAX = 64 };
-enum { SILENCE_MS = 5 * 60 * 1000, LOOK_MS = 200 };
-
-/* A full volume pauses its VMs, so a twentieth of it stays free, but no more than this. */
-#define SPARE_BYTES_MAX (UINT64_C(10) << 30)
+enum { LOOK_MS = 200 };
 
 void reception_free(struct reception *reception)
 {
@@ -39,26 +35,6 @@ void reception_free(struct reception *reception)
 }
 
 /* ---------------------------------------------------------------- before the first byte */
-
-static bool check_room(const struct reception *reception, uint64_t bytes,
-		       struct ctl_error *ret_error)
-{
-	char free_text[TEXT_QUANTITY_SIZE], spare_text[TEXT_QUANTITY_SIZE];
-	uint64_t free_bytes, spare;
-	struct statvfs space;
-
-	if (statvfs(field_text(reception->volume, "target"), &space) < 0)
-		return true;
-	free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
-	spare = (uint64_t)space.f_blocks * space.f_frsize / 20;
-	spare = spare < SPARE_BYTES_MAX ? spare : SPARE_BYTES_MAX;
-	return (free_bytes >= spare && bytes <= free_bytes - spare) ||
-	       CTL_REFUSE(ret_error, "no-capacity", "%s is too large: volume %s has %s free, and "
-			  "keeps %s for its VMs. Free up space, or choose another volume",
-			  reception->name, field_text(reception->volume, "name"),
-			  text_format_bytes(free_text, free_bytes),
-			  text_format_bytes(spare_text, spare));
-}
 
 static bool take_name(struct reception *reception, struct ctl_error *ret_error)
 {
@@ -118,7 +94,8 @@ bool reception_prepare(struct reception *reception, const char *volume, struct c
 				  volume, reception->file);
 	/* The rest of a killed transfer must not keep its repeat from fitting. */
 	staging_sweep(field_text(reception->volume, "target"));
-	return check_room(reception, reception->bytes, ret_error);
+	return new_disk_leaves_room(reception->volume, reception->name, reception->bytes,
+				    ret_error);
 }
 
 json_t *reception_plan(const struct reception *reception)
@@ -143,37 +120,6 @@ static void transfer_free(struct transfer *transfer)
 	if (transfer->sha512)
 		gnutls_hash_deinit(transfer->sha512, NULL);
 	closep(&transfer->file);
-}
-
-static bool is_readable(int fd, int timeout_ms)
-{
-	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, timeout_ms) > 0;
-}
-
-/* Fills the piece, unless the stream ends. Returns its length, or -errno. */
-static ssize_t read_piece(int stream, uint8_t *piece, size_t size)
-{
-	uint64_t heard_ms = clock_ms();
-	size_t len = 0;
-
-	while (len < size) {
-		ssize_t n;
-
-		if (subprocess_interrupted())
-			return -ECANCELED;
-		if (clock_ms() > heard_ms + SILENCE_MS)
-			return -ETIMEDOUT;
-		if (!is_readable(stream, LOOK_MS))
-			continue;
-		n = read(stream, piece + len, size - len);
-		if (n == 0)
-			break;
-		if (n < 0 && errno != EINTR && errno != EAGAIN)
-			return -errno;
-		len += n > 0 ? (size_t)n : 0;
-		heard_ms = clock_ms();
-	}
-	return (ssize_t)len;
 }
 
 /* The page cache of a node belongs to its guests, and a late flush would stall their volume. */
@@ -206,8 +152,9 @@ static bool transfer_all(struct transfer *transfer, struct ctl_error *ret_error)
 		job_progress(transfer->done);
 		if (reception->acknowledges)
 			dprintf(STDOUT_FILENO, "{\"received\":%" PRIu64 "}\n", transfer->done);
-		len = read_piece(transfer->stream, piece, left < PIECE ? left : PIECE);
-		if (len > 0 && !check_room(reception, (uint64_t)len, ret_error))
+		len = subprocess_read(transfer->stream, piece, left < PIECE ? left : PIECE);
+		if (len > 0 && !new_disk_leaves_room(reception->volume, reception->name,
+						     (uint64_t)len, ret_error))
 			return false;
 		r = len <= 0 ? (int)len : store_piece(transfer, piece, (size_t)len);
 		if (r < 0)
@@ -232,7 +179,8 @@ static bool check_length(const struct transfer *transfer, struct ctl_error *ret_
 				  "%s was not stored, because it broke off after %" PRIu64
 				  " of %" PRIu64 " bytes: send it again",
 				  reception->name, transfer->done, reception->bytes);
-	if (is_readable(transfer->stream, LOOK_MS) && read(transfer->stream, &more, 1) > 0)
+	if (poll(&(struct pollfd){ .fd = transfer->stream, .events = POLLIN }, 1, LOOK_MS) > 0 &&
+	    read(transfer->stream, &more, 1) > 0)
 		return CTL_REFUSE(ret_error, "invalid",
 				  "%s was not stored, because it has more than the announced "
 				  "%" PRIu64 " bytes",

@@ -384,6 +384,29 @@ bool new_disk_check_mounted(const json_t *volume, const char *remedy, struct ctl
 			  field_text(volume, "name"), remedy);
 }
 
+/* A full volume pauses its VMs, so a twentieth of it stays free, but no more than this. */
+#define SPARE_BYTES_MAX (UINT64_C(10) << 30)
+
+bool new_disk_leaves_room(const json_t *volume, const char *name, uint64_t bytes,
+			  struct ctl_error *ret_error)
+{
+	char free_text[TEXT_QUANTITY_SIZE], spare_text[TEXT_QUANTITY_SIZE];
+	uint64_t free_bytes, spare;
+	struct statvfs space;
+
+	if (statvfs(field_text(volume, "target"), &space) < 0)
+		return true;
+	free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
+	spare = (uint64_t)space.f_blocks * space.f_frsize / 20;
+	spare = spare < SPARE_BYTES_MAX ? spare : SPARE_BYTES_MAX;
+	return (free_bytes >= spare && bytes <= free_bytes - spare) ||
+	       CTL_REFUSE(ret_error, "no-capacity", "%s is too large: volume %s has %s free, and "
+			  "keeps %s for its VMs. Free up space, or choose another volume",
+			  name, field_text(volume, "name"),
+			  text_format_bytes(free_text, free_bytes),
+			  text_format_bytes(spare_text, spare));
+}
+
 static bool disks_check_room(const struct new_disks *disks, const json_t *volume,
 			     struct ctl_error *ret_error)
 {

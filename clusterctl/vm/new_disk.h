@@ -56,6 +56,9 @@ bool new_disk_volume_is_mounted(const json_t *volume);
 /* The same, with an error. remedy: what to do about a volume that the cluster mounts. */
 bool new_disk_check_mounted(const json_t *volume, const char *remedy, struct ctl_error *ret_error);
 #define NEW_DISK_ELSEWHERE "create the disk on a node that has it mounted (clusterctl volume list)"
+/* Whether the file of that name can grow by so many bytes, and leave the volume's reserve free. */
+bool new_disk_leaves_room(const json_t *volume, const char *name, uint64_t bytes,
+			  struct ctl_error *ret_error);
 
 /*
  * Understands one more word, which may also be the path of a disk that is on a volume already.
