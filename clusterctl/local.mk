@@ -466,6 +466,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/vm/staging.h \
 	%D%/vm/vm_directory.c \
 	%D%/vm/vm_directory.h \
+	%D%/vm/unpack.c \
+	%D%/vm/unpack.h \
 	%D%/vm/vhd.c \
 	%D%/vm/vhd.h \
 	%D%/import/warm/copy_file.c \

@@ -25,8 +25,10 @@ static int image_report(struct ctl *ctl, json_t *record, struct ctl_error *error
 	if (cli_has(ctl->call, "plan"))
 		ctl_say("the file would be stored as %s", field_text(record, "id"));
 	else
-		ctl_say("%s is stored (%s, sha256:%s)", field_text(record, "id"),
+		ctl_say("%s is stored (%s, %ssha256:%s)", field_text(record, "id"),
 			text_format_bytes(size, (uint64_t)field_number(record, "bytes")),
+			json_array_size(json_object_get(record, "unpacked"))
+				? "unpacked from a file with " : "",
 			field_text(record, "sha256"));
 	if (ctl->json)
 		return ctl_print_json(record);

@@ -246,9 +246,10 @@ static const struct cli_command commands[] = {
 		.run = cmd_image_upload,
 		.brief = "copy an ISO or a disk image to a volume",
 		.help = "Stores a file ending in .iso in the volume's directory iso, and one "
-			"ending in .qcow2, .img or .raw in images. If FILE is -, the content is "
-			"read from stdin. An upload that fails or is too large leaves nothing "
-			"behind.",
+			"ending in .qcow2, .img or .raw in images. A file compressed with gzip, "
+			"xz, zstd or bzip2 is unpacked, and a VMDK, VHD, VHDX or VDI image is "
+			"converted. If FILE is -, the content is read from stdin. An upload that "
+			"fails or is too large leaves nothing behind.",
 		.example = "  clusterctl image upload data1 debian-13-netinst.iso",
 	},
 	{

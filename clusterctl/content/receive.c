@@ -21,6 +21,7 @@
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/staging.h"
+#include "clusterctl/vm/unpack.h"
 #include "domain/boot_medium.h"
 #include "file/file.h"
 #include "image/qcow2.h"
@@ -32,20 +33,22 @@ void reception_free(struct reception *reception)
 {
 	json_decref(reception->volume);
 	free(reception->file);
+	free(reception->bare_name);
 }
 
 /* ---------------------------------------------------------------- before the first byte */
 
 static bool take_name(struct reception *reception, struct ctl_error *ret_error)
 {
-	const char *name = reception->name, *kind = content_kind(name);
+	const char *name = reception->bare_name = file_type_bare_name(reception->name);
+	const char *kind = content_kind(name);
 
 	if (!text_valid_name(name, NAME_MAX_LEN) || strcmp(kind, "other") == 0)
 		return CTL_REFUSE(ret_error, "invalid",
 				  "'%.200s' is not a valid name for an image: choose a name of up "
 				  "to %d letters, digits, '.', '_' and '-' that ends in .iso, "
 				  ".qcow2, .img or .raw",
-				  name, NAME_MAX_LEN);
+				  reception->name, NAME_MAX_LEN);
 	reception->directory =
 		strcmp(kind, "iso") ? CONTENT_IMAGE_DIRECTORY : CONTENT_ISO_DIRECTORY;
 	reception->file = mem_printf("%s/%s", reception->directory, name);
@@ -216,14 +219,54 @@ static bool check_sum(const struct transfer *transfer, const char *sha256,
 			  reception->name, sum);
 }
 
+static bool refuse_errno(const struct reception *reception, struct ctl_error *ret_error)
+{
+	return CTL_REFUSE(ret_error, "failed", "%s was not stored: %s", reception->name,
+			  strerror(errno));
+}
+
+/* Replaces the file by its content: first a compression comes off, and then a disk format. */
+static bool unwrap(const struct reception *reception, const struct incoming *incoming,
+		   const char *path, json_t *wrappings, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *file = mem_printf(".%s", reception->name);
+	_cleanup_(freep) char *from = staging_path(incoming, file);
+	struct unpacking unpacking = { reception->volume, reception->name, from, path,
+				       strcmp(strrchr(path, '.'), ".qcow2") ? "raw" : "qcow2" };
+	bool was_packed = false, was_converted = false;
+
+	while ((unpacking.wrapping = file_type_wrapping(path)) && !cd_image_has_signature(path)) {
+		if (was_converted || (was_packed && unpacking.wrapping->package))
+			return CTL_REFUSE(ret_error, "invalid", "%s was not stored, because it "
+					  "holds another %s file: unpack it yourself",
+					  reception->name, unpacking.wrapping->ending + 1);
+		*(unpacking.wrapping->package ? &was_packed : &was_converted) = true;
+		json_array_append_new(wrappings, json_string(unpacking.wrapping->ending + 1));
+		if (rename(path, from) < 0)
+			return refuse_errno(reception, ret_error);
+		if (!unpack_run(&unpacking, ret_error))
+			return false;
+		/* A file that stays in the directory would land beside the image. */
+		if (unlink(from) < 0)
+			return refuse_errno(reception, ret_error);
+	}
+	return true;
+}
+
 /* An image that names other files would give its guest their content. */
 static bool check_format(const struct reception *reception, const char *path,
 			 struct ctl_error *ret_error)
 {
 	struct qcow2_header header = { 0 };
 	bool is_qcow2 = qcow2_read_path(path, QCOW2_NEED_V2, &header);
-	const char *name = reception->name, *ending = strrchr(name, '.');
+	const char *name = reception->name, *ending = strrchr(path, '.');
+	bool is_iso = strcmp(reception->directory, CONTENT_ISO_DIRECTORY) == 0;
+	_cleanup_(buf_free) struct buf why = { 0 };
 
+	/* A drive takes any file, so an ISO only gets the warning below. */
+	if (file_type_check_disk(path, &why) < 0 && !is_iso)
+		return CTL_REFUSE(ret_error, "invalid", "%s was not stored, because %s", name,
+				  buf_str(&why));
 	if (is_qcow2 && (header.backing_at || header.incompatible & QCOW2_HAS_DATA_FILE))
 		return CTL_REFUSE(ret_error, "invalid",
 				  "%s was not stored, because it depends on another file: make a "
@@ -233,11 +276,12 @@ static bool check_format(const struct reception *reception, const char *path,
 		return CTL_REFUSE(ret_error, "invalid", "%s was not stored, because it is %s qcow2 "
 				  "image: check the file, or correct the ending of its name", name,
 				  is_qcow2 ? "a" : "not a");
-	if (strcmp(reception->directory, CONTENT_ISO_DIRECTORY) == 0 &&
-	    !cd_image_has_signature(path))
+	if (is_iso && !cd_image_has_signature(path))
 		ctl_say("Warning: %s has neither an ISO 9660 nor a UDF file system, so it may not "
-			"be a CD image",
-			name);
+			"be a CD image%s%s", name, why.len ? "; " : "", buf_str(&why));
+	/* Many guests may read one ISO, and QEMU does not run as root. */
+	if (is_iso)
+		chmod(path, 0644);
 	return true;
 }
 
@@ -249,9 +293,6 @@ static bool transfer_open(struct transfer *transfer, const char *path, struct ct
 	if (transfer->file < 0)
 		return CTL_REFUSE(ret_error, "failed", "cannot create %s: %s", path,
 				  strerror(errno));
-	/* Many guests may read one ISO, and QEMU does not run as root. */
-	if (strcmp(reception->directory, CONTENT_ISO_DIRECTORY) == 0)
-		fchmod(transfer->file, 0644);
 	return (gnutls_hash_init(&transfer->sha256, GNUTLS_DIG_SHA256) == 0 &&
 		(reception->algorithm != GNUTLS_DIG_SHA512 ||
 		 gnutls_hash_init(&transfer->sha512, GNUTLS_DIG_SHA512) == 0)) ||
@@ -262,7 +303,8 @@ static json_t *receive_into(const struct reception *reception, int stream,
 			    const struct incoming *incoming, struct ctl_error *ret_error)
 {
 	_cleanup_(transfer_free) struct transfer transfer = { reception, stream, -1 };
-	_cleanup_(freep) char *path = staging_path(incoming, reception->name), *sha256 = NULL;
+	_cleanup_(freep) char *path = staging_path(incoming, reception->bare_name), *sha256 = NULL;
+	json_auto_t *wrappings = json_array();
 	struct stat st = { 0 };
 	json_t *record;
 
@@ -271,16 +313,20 @@ static json_t *receive_into(const struct reception *reception, int stream,
 	    !check_length(&transfer, ret_error))
 		return NULL;
 	/* Only the descriptor that has written is sure to hear of a failed write. */
-	if (fsync(transfer.file) < 0 || fstat(transfer.file, &st) < 0) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "failed", "%s was not stored: %s",
-					    reception->name, strerror(errno));
+	if (fsync(transfer.file) < 0 && !refuse_errno(reception, ret_error))
 		return NULL;
-	}
+	/* NFS keeps a deleted file under another name while it is open. */
+	closep(&transfer.file);
 	sha256 = digest_text(transfer.sha256, GNUTLS_DIG_SHA256);
-	if (!check_sum(&transfer, sha256, ret_error) || !check_format(reception, path, ret_error))
+	/* Vendors publish the checksum of the packed file, and a wrong file is not unpacked. */
+	if (!check_sum(&transfer, sha256, ret_error) ||
+	    !unwrap(reception, incoming, path, wrappings, ret_error) ||
+	    !check_format(reception, path, ret_error) ||
+	    (stat(path, &st) < 0 && !refuse_errno(reception, ret_error)))
 		return NULL;
 	record = content_describe(reception->volume, reception->file, &st, NULL);
 	json_object_set_new(record, "sha256", json_string(sha256));
+	json_object_set(record, "unpacked", wrappings);
 	return record;
 }
 

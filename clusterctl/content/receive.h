@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Receives an ISO or an image from a stream. The file gets its name only when it is complete,
- * checked and on disk (clusterctl/vm/staging.h), and never replaces another one.
+ * checked, unpacked and on disk (clusterctl/vm/staging.h), and never replaces another one.
  */
 #ifndef CLUSTERCTL_CONTENT_RECEIVE_H
 #define CLUSTERCTL_CONTENT_RECEIVE_H
@@ -23,7 +23,8 @@ struct reception {
 	/* reception_prepare() fills in the rest. */
 	json_t *volume;
 	const char *directory;
-	char *file;			/* DIRECTORY/NAME */
+	char *bare_name;		/* the name without the endings of wrappings */
+	char *file;			/* DIRECTORY/BARE_NAME */
 	gnutls_digest_algorithm_t algorithm;
 };
 
@@ -34,7 +35,7 @@ void reception_free(struct reception *reception);
 
 /* Returns the record of the file that it would make. */
 json_t *reception_plan(const struct reception *reception);
-/* Returns the record of the new file, with "sha256"; NULL with an error, and nothing is left. */
+/* Returns the new file's record, a NewImage of the API; NULL with an error, and nothing is left. */
 json_t *reception_run(struct reception *reception, int stream, struct ctl_error *ret_error);
 
 #endif

@@ -84,7 +84,8 @@ static const struct shape {
 		ALWAYS("modified_ms", "integer", "when it was last written"),
 		ALWAYS("used_by", "string[]", "the VMs that use it")) },
 	{ "NewImage", FIELDS(
-		{ "sha256", "string", "its checksum; a plan has none" },
+		{ "sha256", "string", "the checksum of the file as it arrived; a plan has none" },
+		{ "unpacked", "string[]", "the wrappings that came off it, such as xz and vmdk" },
 		ALWAYS("warnings", "string[]", "what needs attention")), "VolumeFile" },
 	{ "VolumeContent", FIELDS(
 		ALWAYS("volume", "string", "the volume's name"),

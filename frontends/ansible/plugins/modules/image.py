@@ -11,6 +11,7 @@ short_description: Upload, fetch and delete an ISO or a disk image
 extends_documentation_fragment: clusterd.cluster.connection
 description:
   - An existing image is never replaced, and its content is not compared. The task fails if its size differs from that of I(src).
+  - A compressed file is unpacked, and a disk of another hypervisor is converted. The size of such a I(src) is not compared.
 options:
   name: {description: "The file name, which ends with C(.iso), C(.qcow2), C(.img) or C(.raw).", type: str, required: true}
   volume: {description: The volume that holds it., type: str, required: true}
@@ -38,6 +39,8 @@ OPTIONS = {
     "url": {"type": "str", "no_log": True},
     "checksum": {"type": "str"},
 }
+# The cluster unpacks files with these endings, so the stored size says nothing about them.
+WRAPPED = (".gz", ".xz", ".zst", ".zstd", ".bz2", ".vmdk", ".vhd", ".vhdx", ".vdi", ".qed", ".qcow", ".hds")
 
 
 def find(task: Task) -> Record | None:
@@ -54,7 +57,7 @@ def upload(task: Task, image: Record | None) -> None:
     except OSError as error:
         raise Refusal("invalid", f"{src} cannot be read: {error.strerror}") from error
     with file:
-        if image and image["bytes"] != size_of(file):
+        if image and image["bytes"] != size_of(file) and not src.lower().endswith(WRAPPED):
             raise Refusal("exists", f"{image['id']} has another size than {src}: remove it first, or choose another name")
         if image:
             return

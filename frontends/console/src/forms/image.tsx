@@ -47,7 +47,7 @@ function form(bound: Bound<Values>) {
               <input
                 id={id}
                 type="file"
-                accept=".iso,.qcow2,.img,.raw"
+                accept=".iso,.qcow2,.img,.raw,.gz,.xz,.zst,.bz2,.vmdk,.vhd,.vhdx,.vdi"
                 onChange={event => choose(event.target.files?.[0])}
               />
             )}

@@ -31,3 +31,70 @@ refused 1 'depends on another file' from
 cp "$scratch/a.vhdx" "$shared/copied.img"
 done_ from
 same "$shared/made/vda.raw"
+
+note "uploads"
+for file in a.raw.{gz,xz,zst,bz2} a.{vmdk,vhdx,vdi,vhd} a.vmdk.xz; do
+	done_ ctl image upload shared "$scratch/$file" --checksum "$(sha256sum <"$scratch/$file" | cut -d ' ' -f 1)"
+	equal "the files of $file" images/a.raw "$(left)"
+	done_ cmp "$shared/images/a.raw" "$plain"
+	(($(stat -c %b "$shared/images/a.raw") < 8192)) || fail "the zeros of $file take space"
+	done_ ctl image remove shared:images/a.raw --yes
+done
+equal "the wrappings" "xz vmdk" \
+	"$(ctl image upload shared "$scratch/a.vmdk.xz" --name b.qcow2 --json | field '" ".join(d["unpacked"])')"
+same "$shared/images/b.qcow2"
+done_ ctl image upload shared "$scratch/a.qcow2.xz"
+done_ cmp "$shared/images/a.qcow2" "$scratch/a.qcow2"
+genisoimage -quiet "$scratch/page.img" | gzip >"$scratch/a.iso.gz"
+done_ ctl image upload shared "$scratch/a.iso.gz"
+equal "the mode of an ISO" 644 "$(stat -c %a "$shared/iso/a.iso")"
+rm "$shared"/images/*
+
+note "uploads that are refused"
+refuse() { refused 1 "$1" ctl image upload "${3:-shared}" "$scratch/$2" --name bad.img; }
+refuse 'it is a web page' page.img
+tar -C "$scratch" -cf "$scratch/a.tar" plain.raw
+xz -k "$scratch/a.tar"
+refuse 'it is an archive' a.tar
+refuse 'it is an archive' a.tar.xz
+for ending in gz xz zst bz2; do
+	head -c -9 "$scratch/a.raw.$ending" >"$scratch/short"
+	refuse 'damaged or incomplete' short
+done
+gzip -k "$scratch/a.raw.xz"
+refuse 'holds another xz file' a.raw.xz.gz
+qemu-img create -q -f qcow2 -b "$plain" -F raw "$scratch/thin.qcow2"
+qemu-img convert -f raw -O vmdk "$scratch/thin.qcow2" "$scratch/hides.vmdk"
+gzip "$scratch/thin.qcow2"
+refuse 'depends on another file' thin.qcow2.gz
+refuse 'depends on another file' hides.vmdk
+qemu-img create -q -f vmdk -b "$scratch/a.vmdk" -F vmdk "$scratch/delta.vmdk"
+refuse 'only the changes to' delta.vmdk
+printf '# Disk DescriptorFile\nversion=1\nCID=1\nparentCID=ffffffff\ncreateType="monolithicFlat"\nRW 2048 FLAT "%s" 0\n' \
+	"$plain" >"$scratch/flat.vmdk"
+refuse 'keeps its data in' flat.vmdk
+head -c 16M /dev/zero | tr '\0' '\377' | zstd -q >"$scratch/full.zst"
+for _ in {1..80}; do cat "$scratch/full.zst"; done >"$scratch/bomb.zst"
+refuse 'exceeds the limit' bomb.zst
+refused 1 'apt install xz-utils' lab exec n1 env PATH=/nowhere "$LAB_BUILD/clusterctl/clusterctl" image upload shared \
+	"$scratch/a.raw.xz"
+equal "what is left" "" "$(left)"
+mkdir "$scratch/small"
+lab exec n1 mount -t tmpfs -o size=4m none "$scratch/small"
+done_ ctl volume add small "dir:$scratch/small" --declared-shared
+refuse 'is too large' full.zst small
+equal "what is left" "" "$(lab exec n1 find "$scratch/small" -name '*bad*')"
+
+note "an upload is cancelled while it unpacks"
+. "$lab_home/lib/jobs.sh"
+head -c 64M /dev/zero | zstd -q >"$scratch/zeros.zst"
+python3 -c 'import sys; sys.stdout.buffer.write(sys.stdin.buffer.read() * 8000)' <"$scratch/zeros.zst" >"$scratch/long.raw.zst"
+before=$(newest_job)
+ctl image upload shared "$scratch/long.raw.zst" >"$scratch/terminal" 2>&1 &
+sender=$!
+until_true "the upload is listed" has_job_after "$before"
+job=$(newest_job)
+until_true "it unpacks" job_shows 'unpacking the zst file'
+done_ ctl operation cancel "$job"
+! wait $sender || fail "a cancelled upload has succeeded"
+equal "what is left" "" "$(left)"
