@@ -90,6 +90,8 @@ static bool source_detect_type(const struct cli_call *call, enum file_type *ret,
 	/* Stdin carries only text, so the parser of definitions will say what is wrong. */
 	if (is_stdin && *ret == BROUGHT_DISK)
 		*ret = BROUGHT_DEFINITION;
+	if (*ret == BROUGHT_PACKED && !is_stdin)
+		*ret = BROUGHT_DISK;
 	if (*ret == BROUGHT_OTHER || *ret == BROUGHT_PACKED) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "invalid", "%s: %s", path, buf_str(&why));

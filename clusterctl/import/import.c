@@ -12,6 +12,7 @@
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/staging.h"
+#include "clusterctl/vm/unpack.h"
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
@@ -111,6 +112,7 @@ void import_end(struct import *import)
 {
 	while (import->copies_n > 0)
 		import_drop_copy(import);
+	staging_close(import->unpacked);
 	seed_free(&import->seed);
 	free(import->directory);
 	free(import->kept);
@@ -475,15 +477,46 @@ static bool can_copy(const struct import *import, const char *what, struct ctl_e
 	return false;
 }
 
+/* *ret is a file on the import's volume with the content of a compressed image, or stays NULL. */
+static bool import_unpack(struct import *import, const char *what, const char *path, char **ret,
+			  struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *from = realpath(path, NULL);
+	_cleanup_(buf_free) struct buf why = { 0 };
+	struct unpacking unpacking = { .name = path, from, .wrapping = file_type_wrapping(path) };
+	bool ok;
+
+	if (!from || !import->volume || !unpacking.wrapping || !unpacking.wrapping->package)
+		return true;
+	/* The most common refusal need not wait for minutes of unpacking. */
+	if (!cli_has(import->call, "print") && !import_check_name(import, ret_error))
+		return false;
+	if (!import->unpacked && staging_join(import->volume, "", &import->unpacked, &why) < 0)
+		return CTL_REFUSE(ret_error, "failed", "%s", buf_str(&why));
+	unpacking.to = *ret = staging_path(import->unpacked, what);
+	unpacking.volume = volume_of_file(import->volumes, *ret);
+	ctl_say("%s: unpacking %s", what, path);
+	ctl_disconnect(import->ctl);
+	if (!cli_has(import->call, "print"))
+		job_begin(import->ctl, import->name);
+	subprocess_hold_signals();
+	ok = unpack_run(&unpacking, ret_error);
+	subprocess_let_signals();
+	return ok;
+}
+
 bool import_add_copy(struct import *import, const char *what, const char *path, const char *from,
 		     const char *to, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
+	_cleanup_(freep) char *unpacked = NULL;
 	int r;
 
-	if (!can_copy(import, what, ret_error))
+	/* A definition states the format, and its guest may have written any mark into the disk. */
+	if (!can_copy(import, what, ret_error) ||
+	    (!from && !import_unpack(import, what, path, &unpacked, ret_error)))
 		return false;
-	r = image_read(path, from, &import->copies[import->copies_n].image, &why);
+	r = image_read(unpacked ?: path, from, &import->copies[import->copies_n].image, &why);
 	return note_copy(import, what, path, r, &why, to, ret_error);
 }
 

@@ -69,6 +69,7 @@ struct import {
 	int (*bring)(struct import *import);
 	void *bring_context;
 	struct incoming *incoming; /* has the disks that were brought */
+	struct incoming *unpacked; /* has the content of compressed images, and never lands */
 	const char *done; /* for "… is not imported" */
 	struct seed seed; /* of --cloud-init */
 };

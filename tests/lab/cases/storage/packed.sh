@@ -98,3 +98,15 @@ until_true "it unpacks" job_shows 'unpacking the zst file'
 done_ ctl operation cancel "$job"
 ! wait $sender || fail "a cancelled upload has succeeded"
 equal "what is left" "" "$(left)"
+
+note "imports"
+import() { ctl vm import "$@" --volume shared --bus sata --format raw --memory 64M --stopped; }
+done_ import "$scratch/a.raw.zst" "$scratch/a.vmdk.xz" --name packed
+same "$shared/packed/sda.raw"
+same "$shared/packed/sdb.raw"
+refused 1 'already exists' import "$scratch/a.raw.zst" --name packed
+refused 1 'damaged or incomplete' import "$scratch/short" --name bad
+refused 1 'it is an archive' import "$scratch/a.tar.xz" --name bad
+refused 1 'not in the same directory' import "$scratch/thin.qcow2.gz" --name bad
+has "a preview" '<name>shown' "$(import "$scratch/a.raw.gz" --name shown --print)"
+equal "what is left" "" "$(left)"
