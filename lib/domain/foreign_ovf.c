@@ -185,24 +185,53 @@ static int ovf_add_disk(const xmlNode *root, const xmlNode *item, struct foreign
 	return 0;
 }
 
-static bool is_boot_disk(const xmlNode *root, const xmlNode *item)
+/* Returns a disk's place in the boot order of VMware or oVirt, or UINT64_MAX if it has none. */
+static uint64_t boot_rank(const xmlNode *root, const xmlNode *item)
 {
-	return strcasecmp(attr_of(disk_of(root, item), "boot"), "true") == 0;
+	const char *id = ovf_child_text(item, "InstanceID");
+	uint64_t rank = 0;
+
+	for (const xmlNode *at = root; *id && (at = next_of(root, at, "BootOrderSection")); rank++)
+		if (strcmp(attr_of(at, "instanceId"), id) == 0) {
+			mark_used(at, &used_whole);
+			return rank;
+		}
+	return strcasecmp(attr_of(disk_of(root, item), "boot"), "true") == 0 ? 0 : UINT64_MAX;
 }
 
-/* The guest boots from the disk with the lower number of two on one controller. */
-static bool is_before(const xmlNode *root, const xmlNode *one, const xmlNode *other)
+static const xmlNode *controller_of(const xmlNode *root, const xmlNode *item)
+{
+	const char *parent = ovf_child_text(item, "Parent");
+	const xmlNode *at = *parent ? next_of(root, root, "Item") : NULL;
+
+	while (at && strcmp(dom_text(ovf_child(at, "InstanceID")), parent) != 0)
+		at = next_of(root, at, "Item");
+	return at;
+}
+
+static bool is_lower(const xmlNode *one, const xmlNode *other, const char *name)
 {
 	uint64_t its = 0, others = 0;
 
-	if (is_boot_disk(root, one) != is_boot_disk(root, other))
-		return is_boot_disk(root, one);
+	return text_parse_uint(ovf_child_text(one, name), 0, UINT32_MAX, &its) == 0 &&
+	       text_parse_uint(ovf_child_text(other, name), 0, UINT32_MAX, &others) == 0 &&
+	       its < others;
+}
+
+/* Firmware orders controllers of one kind by their numbers, and then the disks of each. */
+static bool is_before(const xmlNode *root, const xmlNode *one, const xmlNode *other)
+{
+	const xmlNode *its = controller_of(root, one), *others = controller_of(root, other);
+
+	if (boot_rank(root, one) != boot_rank(root, other))
+		return boot_rank(root, one) < boot_rank(root, other);
+	if (its && others && its != others)
+		return strcmp(ovf_child_text(its, "ResourceType"),
+			      ovf_child_text(others, "ResourceType")) == 0 &&
+		       is_lower(its, others, "Address");
 	return *ovf_child_text(one, "Parent") &&
 	       strcmp(ovf_child_text(one, "Parent"), ovf_child_text(other, "Parent")) == 0 &&
-	       text_parse_uint(ovf_child_text(one, "AddressOnParent"), 0, UINT32_MAX, &its) == 0 &&
-	       text_parse_uint(ovf_child_text(other, "AddressOnParent"), 0, UINT32_MAX, &others) ==
-		       0 &&
-	       its < others;
+	       is_lower(one, other, "AddressOnParent");
 }
 
 /* The items that are disks, in the order in which the guest has them. */

@@ -180,6 +180,14 @@ static void test_proxmox(void)
 #define SLOT(disk, parent, address)                                                                \
 	ITEM("17", "<HostResource>/disk/" disk "</HostResource><Parent>" parent "</Parent>"        \
 		   "<AddressOnParent>" address "</AddressOnParent>")
+#define CONTROLLER(type, id, address)                                                              \
+	ITEM(type, "<InstanceID>" id "</InstanceID><Address>" address "</Address>"                 \
+		   "<ElementName>C" id "</ElementName>")
+#define TWO_DISKS                                                                                  \
+	"<Envelope" SPACES "><Disk diskId='1' fileRef='a'/><Disk diskId='2' fileRef='b'/>"         \
+	"<VirtualSystem><Name>two</Name>" SLOT("1", "3", "0")                                      \
+	ITEM("17", "<HostResource>/disk/2</HostResource><Parent>4</Parent>"                        \
+		   "<InstanceID>9</InstanceID>")
 #define SPACES                                                                                     \
 	" xmlns:ovf='http://schemas.dmtf.org/ovf/envelope/1' xmlns:rasd='urn:r' xmlns:vmw='urn:v'" \
 	" xmlns:xsi='urn:x'"
@@ -269,6 +277,19 @@ static void test_ovf(void)
 		  SLOT("3", "8", "1") SLOT("1", "9", "1") SLOT("2", "9", "0")
 		  "</VirtualSystem></Envelope>",
 		  "on: 0 MiB, 0/0, ? ?\n3 c.vmdk ?\n2 b.vmdk ?\n1 a.vmdk ?\n" },
+		/* Controllers of one kind have an order, and those of two kinds have none. */
+		{ TWO_DISKS CONTROLLER("6", "3", "1") CONTROLLER("6", "4", "0")
+		  "</VirtualSystem></Envelope>",
+		  "two: 0 MiB, 0/0, ? ?\n2 b ?\n1 a ?\n" UNUSED "C3, C4\n" },
+		{ TWO_DISKS CONTROLLER("6", "3", "1") CONTROLLER("5", "4", "0")
+		  "</VirtualSystem></Envelope>",
+		  "two: 0 MiB, 0/0, ? ?\n1 a ?\n2 b ?\n" UNUSED "C3, C4\n" },
+		/* VMware's boot order comes before the controllers, and may begin with a card. */
+		{ TWO_DISKS CONTROLLER("6", "3", "0") CONTROLLER("6", "4", "1")
+		  "<vmw:BootOrderSection vmw:instanceId='7' vmw:type='net'/>"
+		  "<vmw:BootOrderSection vmw:instanceId='9' vmw:type='disk'/>"
+		  "</VirtualSystem></Envelope>",
+		  "two: 0 MiB, 0/0, ? ?\n2 b ?\n1 a ?\n" UNUSED "C3, C4, BootOrderSection\n" },
 		/* oVirt says which it boots from. */
 		{ "<Envelope" SPACES "><Disk diskId='1' fileRef='a' boot='false'/>"
 		  "<Disk diskId='2' fileRef='b' boot='True'/><Content><Name>ov</Name>"
