@@ -1233,7 +1233,7 @@ static void test_windows(void)
 	setenv("VIRTIO_WIN", "/nonexistent", true);
 	image = make_image("raw");
 	line = mem_printf("vm import %s --name new --print", image);
-	scenario(line, NULL, 0, "<apic/>\n  </features>", "", NULL);
+	scenario(line, NULL, 0, "<pvspinlock state='on'/>\n  </features>", "", NULL);
 	make_windows(image);
 	scenario(line, NULL, 0, "offset='localtime'", "virtio-win.iso (https://", NULL);
 	scenario(line, NULL, 0, "bus='sata'",
