@@ -97,6 +97,7 @@ static bool read_told(struct import *import, const struct import_told *told,
 			return false;
 	}
 	spec->disks_n = described->disks_n;
+	spec->boots_any = described->boots_any;
 	/* A guest with virtio for its disks can use the other virtio devices. */
 	spec->virtio |= spec->buses[0] && (strcmp(spec->buses[0], "virtio") == 0 ||
 					   strcmp(spec->buses[0], "scsi") == 0);
@@ -126,24 +127,46 @@ static bool read_images(struct import *import, struct vm_template *spec, const c
 	return true;
 }
 
-/* What is on the disk that it boots from. firmware: the one asked for; NULL: as it needs. */
-static bool look_at_disk(const struct import *import, const char *firmware, struct v2v_guest *ret,
-			 struct ctl_error *ret_error)
+/* A BIOS tries only one disk, so the first with a boot loader has to lead the boot order. */
+static bool find_boot_disk(const struct import *import, struct vm_template *spec,
+			   struct buf *ret_head, struct ctl_error *ret_error)
 {
-	_cleanup_(buf_free) struct buf head = { 0 }, why = { 0 };
+	for (size_t i = 0; i < (spec->boots_any ? spec->disks_n : 1); i++) {
+		_cleanup_(buf_free) struct buf head = { 0 }, why = { 0 };
 
-	if (image_head(&import->copies[0].image, &head, &why) < 0) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s: %s",
-					    import->copies[0].image.path, buf_str(&why));
-		return false;
+		if (image_head(&import->copies[i].image, &head, &why) < 0)
+			return CTL_REFUSE(ret_error, "invalid", "%s: %s",
+					  import->copies[i].image.path, buf_str(&why));
+		if (i > 0 && !image_can_boot(head.data, head.len))
+			continue;
+		spec->boot_disk = i;
+		buf_reset(ret_head);
+		buf_append(ret_head, head.data, head.len);
+		if (image_can_boot(head.data, head.len))
+			break;
 	}
+	if (spec->boot_disk)
+		ctl_say("The VM boots from %s, which is its first disk with a boot loader",
+			import->copies[spec->boot_disk].what);
+	return true;
+}
+
+/* What is on the disk that it boots from. firmware: the one asked for; NULL: as it needs. */
+static bool look_at_disk(const struct import *import, struct vm_template *spec,
+			 const char *firmware, struct v2v_guest *ret, struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf head = { 0 };
+
+	if (!find_boot_disk(import, spec, &head, ret_error))
+		return false;
 	ret->windows = image_has_windows(head.data, head.len);
 	ret->uefi = firmware ? strcmp(firmware, "uefi") == 0
 			     : image_wants_uefi(head.data, head.len);
 	if (!firmware)
-		ctl_say("The VM boots with %s, to match its first disk; use --firmware %s to "
+		ctl_say("The VM boots with %s, to match its %s disk; use --firmware %s to "
 			"override this",
-			ret->uefi ? "UEFI" : "BIOS", ret->uefi ? "bios" : "uefi");
+			ret->uefi ? "UEFI" : "BIOS", spec->boot_disk ? "boot" : "first",
+			ret->uefi ? "bios" : "uefi");
 	return true;
 }
 
@@ -448,7 +471,7 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	if (told && import->bring)
 		found = (struct v2v_guest){ .windows = told->is_windows,
 					    .uefi = firmware && strcmp(firmware, "uefi") == 0 };
-	else if (!look_at_disk(import, firmware, &found, ret_error))
+	else if (!look_at_disk(import, &guest->spec, firmware, &found, ret_error))
 		return false;
 	add_nics(guest, told);
 	if (!take_identity(guest, told, ret_error))

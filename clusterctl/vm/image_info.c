@@ -623,15 +623,28 @@ static bool has_partition(const uint8_t *head, size_t size, const uint8_t type[1
 	return gpt_has(head, size, SECTOR, type) || gpt_has(head, size, 4096, type);
 }
 
+/* As they lie on the disk: C12A7328-F81F-… and 21686148-6449-… ("Hah!IdontNeedEFI") */
+static const uint8_t efi_system[16] = { 0x28, 0x73, 0x2a, 0xc1, 0x1f, 0xf8, 0xd2, 0x11,
+					0xba, 0x4b, 0x00, 0xa0, 0xc9, 0x3e, 0xc9, 0x3b };
+static const uint8_t bios_boot[16] = { 'H', 'a', 'h', '!', 'I', 'd', 'o', 'n',
+				       't', 'N', 'e', 'e', 'd', 'E', 'F', 'I' };
+
 bool image_wants_uefi(const uint8_t *head, size_t size)
 {
-	/* As they lie on the disk: C12A7328-F81F-… and 21686148-6449-… ("Hah!IdontNeedEFI") */
-	static const uint8_t efi_system[16] = { 0x28, 0x73, 0x2a, 0xc1, 0x1f, 0xf8, 0xd2, 0x11,
-						0xba, 0x4b, 0x00, 0xa0, 0xc9, 0x3e, 0xc9, 0x3b };
-	static const uint8_t bios_boot[16] = { 'H', 'a', 'h', '!', 'I', 'd', 'o', 'n',
-					       't', 'N', 'e', 'e', 'd', 'E', 'F', 'I' };
-
 	return has_partition(head, size, efi_system) && !has_partition(head, size, bios_boot);
+}
+
+/* Windows writes boot code to its data disks, too, and GRUB needs no active partition. */
+bool image_can_boot(const uint8_t *head, size_t size)
+{
+	if (has_partition(head, size, efi_system) || has_partition(head, size, bios_boot))
+		return true;
+	if (size < SECTOR || head[510] != 0x55 || head[511] != 0xaa)
+		return false;
+	for (size_t at = MBR_ENTRIES; at < MBR_ENTRIES + 4 * MBR_ENTRY; at += MBR_ENTRY)
+		if (head[at] == MBR_ACTIVE && number_at(head))
+			return true;
+	return memmem(head, MBR_ENTRIES, "GRUB", 4);
 }
 
 bool image_has_windows(const uint8_t *head, size_t size)

@@ -77,6 +77,9 @@ int image_head(const struct image *image, struct buf *ret, struct buf *why);
  */
 bool image_wants_uefi(const uint8_t *head, size_t size);
 
+/* Whether a disk that begins so shows signs of a boot loader, for either firmware. */
+bool image_can_boot(const uint8_t *head, size_t size);
+
 /* Whether a disk that begins so has partitions as Windows makes them on one that it starts from. */
 bool image_has_windows(const uint8_t *head, size_t size);
 

@@ -418,6 +418,7 @@ static int read_items(const xmlNode *root, const xmlNode *system, struct foreign
 		else
 			r = add_item(system, at, ret, why);
 	}
+	ret->boots_any = slots.n && boot_rank(root, slots.items[0]) == UINT64_MAX;
 	for (size_t i = 0; r == 0 && i < slots.n; i++)
 		r = ovf_add_disk(root, slots.items[i], ret, why);
 	return r;

@@ -43,6 +43,7 @@ struct foreign_vm {
 	const char *machine;	/* pc, q35; NULL: whatever is usual here */
 	struct foreign_vm_disk disks[DESCRIBED_DISKS_MAX];	/* it boots from the first */
 	size_t disks_n;
+	bool boots_any;		/* no boot disk is named, so its firmware tries them all */
 	struct foreign_vm_nic nics[DESCRIBED_NICS_MAX];
 	size_t nics_n;
 	struct buf said;

@@ -86,6 +86,7 @@ static int vmx_read_disks(const struct key_value *lines, struct foreign_vm *ret,
 	_cleanup_(freep) char *boots = mem_strndup(first, strcspn(first, ","));
 	int r = *boots ? vmx_read_disk(lines, boots, ret, why) : 0;
 
+	ret->boots_any = !ret->disks_n;
 	for (size_t bus = 0; bus < ARRAY_SIZE(buses); bus++)
 		for (unsigned i = 0; r == 0 && i < CONTROLLERS * UNITS; i++) {
 			_cleanup_(freep) char *name = mem_printf("%s%u:%u", buses[bus], i / UNITS,

@@ -170,8 +170,9 @@ static void put_disk(const struct vm_template *spec, size_t disk, struct buf *ou
 	xml_put_escaped(out, "      <source file='", spec->disks[disk].path, "'/>\n");
 	buf_printf(out, "      <target dev='%s' bus='%s'/>\n", target,
 		   template_disk_bus(spec, disk));
-	if (disk == 0)
-		buf_append_str(out, "      <boot order='1'/>\n");
+	if (disk == spec->boot_disk || spec->boots_any)
+		buf_printf(out, "      <boot order='%zu'/>\n",
+			   disk == spec->boot_disk ? 1 : disk + 1 + (disk < spec->boot_disk));
 	buf_append_str(out, "    </disk>\n");
 }
 

@@ -53,6 +53,8 @@ struct vm_template {
 	const struct template_disk
 		*disks;                 /* it boots from the first; if there are none, from any */
 	size_t disks_n;			/* at most FRESH_DISKS_MAX */
+	bool boots_any;			/* all disks are boot devices, … */
+	size_t boot_disk;		/* … and this one comes first */
 	/* Where each of them is: ide, sata, scsi, virtio; NULL: as virtio says. */
 	const char *buses[FRESH_DISKS_MAX];
 };

@@ -323,6 +323,24 @@ static void test_firmware(void)
 	CU_ASSERT_FALSE(image_wants_uefi(mbr, 0));
 }
 
+static void test_boot_loader(void)
+{
+	uint8_t mbr[512] = { [446] = 0x80, [510] = 0x55, [511] = 0xaa };
+
+	CU_ASSERT_TRUE(image_can_boot(gpt(512, ESP, 128), HEAD_SIZE));
+	CU_ASSERT_TRUE(image_can_boot(gpt(512, BIOS_BOOT, 128), HEAD_SIZE));
+	CU_ASSERT_FALSE(image_can_boot(gpt(512, LINUX | WINDOWS, 128), HEAD_SIZE));
+	/* An active partition needs code that starts it, and such code needs the partition. */
+	CU_ASSERT_FALSE(image_can_boot(mbr, sizeof(mbr)));
+	mbr[0] = 0x33;
+	CU_ASSERT_TRUE(image_can_boot(mbr, sizeof(mbr)));
+	CU_ASSERT_FALSE(image_can_boot(mbr, sizeof(mbr) - 1));
+	mbr[446] = 0;
+	CU_ASSERT_FALSE(image_can_boot(mbr, sizeof(mbr)));
+	memcpy(mbr + 384, "GRUB", sizeof("GRUB"));
+	CU_ASSERT_TRUE(image_can_boot(mbr, sizeof(mbr)));
+}
+
 static bool mbr_has_windows(uint8_t flag, uint8_t type, uint8_t signature)
 {
 	uint8_t head[512] = { [446 + 16] = flag, [446 + 16 + 4] = type, [510] = 0x55,
@@ -435,6 +453,7 @@ static void test_limits(void)
 
 UNIT_MAIN("clusterctl/vm/image_info", { "judged", test_judged }, { "formats", test_formats },
 	  { "chains", test_chains }, { "packed", test_packed }, { "firmware", test_firmware },
+	  { "boot loader", test_boot_loader },
 	  { "windows", test_windows }, { "tool", test_tool },
 	  { "outlived", test_outlived }, { "limits", test_limits },
 	  { "long chain", test_long_chain })
