@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "csv/volume.h"
 #include "validate/ports.h"
 #include "wire/message.h"
 
@@ -29,8 +30,9 @@ static bool has_locks(const struct state *state)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
+		const struct volume_kind *kind = volume_kind(volume->driver);
 
-		if (strcmp(volume->driver, "gfs2") == 0)
+		if (kind && kind->has_locks)
 			return true;
 	}
 	return false;

@@ -28,18 +28,20 @@ static bool is_shortest_form(const char *path)
 
 /* ---------------------------------------------------------------- kinds */
 
-static const struct volume_kind kinds[] = {
-	{ .driver = "dir" },
-	{ .driver = "nfs", .mounted = true },
-	{ .driver = "gfs2", .mounted = true, .has_lun = true, .cuts = true },
-	{ .driver = "lvm", .mounted = true, .has_lun = true, .cuts = true, .has_disks = true },
+const struct volume_kind volume_kinds[VOLUME_KINDS] = {
+	[VOLUME_KIND_DIR] = { "dir" },
+	[VOLUME_KIND_NFS] = { "nfs", .mounted = true },
+	[VOLUME_KIND_GFS2] = { "gfs2", .mounted = true, .has_lun = true, .cuts = true,
+			       .has_locks = true },
+	[VOLUME_KIND_LVM] = { "lvm", .mounted = true, .has_lun = true, .cuts = true,
+			      .has_disks = true },
 };
 
 const struct volume_kind *volume_kind(const char *driver)
 {
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (strcmp(kinds[i].driver, driver) == 0)
-			return &kinds[i];
+	for (size_t i = 0; i < VOLUME_KINDS; i++)
+		if (strcmp(volume_kinds[i].driver, driver) == 0)
+			return &volume_kinds[i];
 	return NULL;
 }
 

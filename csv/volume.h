@@ -16,7 +16,10 @@ struct volume_kind {
 	bool has_lun;
 	bool cuts;		/* its storage can cut a node off */
 	bool has_disks;		/* and no files: the owner makes the disks */
+	bool has_locks;		/* its nodes need the kernel's lock manager */
 };
+enum { VOLUME_KIND_DIR, VOLUME_KIND_NFS, VOLUME_KIND_GFS2, VOLUME_KIND_LVM, VOLUME_KINDS };
+extern const struct volume_kind volume_kinds[VOLUME_KINDS];
 /* NULL: there is no such driver. */
 const struct volume_kind *volume_kind(const char *driver);
 

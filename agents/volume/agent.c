@@ -410,7 +410,7 @@ static int volume_order_check(struct volume_agent *agent, const Wire__VolumeOrde
 	}
 	if (agent->order && (agent->spec.id != volume->id || agent->driver != driver)) {
 		snprintf(why, VOLUME_WHY_SIZE, "this agent serves volume %s (driver %s)",
-			 agent->spec.name, agent->driver->name);
+			 agent->spec.name, agent->driver->kind->driver);
 		return -EINVAL;
 	}
 	if (order->n_cut > RECONCILE_CUT_MAX) {
@@ -451,10 +451,10 @@ static void forget_order(struct volume_agent *agent)
 static void begin_steps(struct volume_agent *agent, const struct volume_driver *driver,
 			const char *path)
 {
-	const struct reconcile_kind kind = { .has_lun = driver->has_lun,
-					     .mounts = driver->mounts,
+	const struct reconcile_kind kind = { .has_lun = driver->kind->has_lun,
+					     .mounts = driver->kind->mounted,
 					     .syncs_usage = driver->sync_usage != NULL,
-					     .has_disks = driver->has_disks };
+					     .has_disks = driver->kind->has_disks };
 	_cleanup_(mount_entry_free) struct mount_entry entry = { 0 };
 
 	reconcile_init(&agent->reconciler, &kind, mounts_find(path, &entry) == 0,

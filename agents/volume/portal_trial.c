@@ -20,7 +20,7 @@ static int try_portals(const struct volume_spec *spec, char *why)
 static void trial_begin(struct portal_trial *trial, const Wire__PortalTrial *wanted,
 			struct volume_spec spec, uint64_t now_ms)
 {
-	static const struct volume_driver prober = { .name = "portals", .attach = try_portals };
+	static const struct volume_driver prober = { .attach = try_portals };
 	static const struct reconcile_step step = { .what = RECONCILE_ATTACH };
 	int r;
 

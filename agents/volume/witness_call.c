@@ -64,8 +64,7 @@ void witness_call_begin(struct witness_call *witness, struct channel *channel,
 			const Wire__WitnessRace *wanted, struct volume_spec spec, bool must_attach)
 {
 	static const struct reconcile_step step = { .what = RECONCILE_ATTACH };
-	const struct volume_driver racer = { .name = "witness",
-					     .attach = must_attach ? attach_and_race : run_race };
+	const struct volume_driver racer = { .attach = must_attach ? attach_and_race : run_race };
 	const struct witness_race race = { .mode = (enum witness_mode)wanted->mode,
 					   .rival = wanted->rival,
 					   .claim = wanted->claim,

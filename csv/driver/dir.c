@@ -66,7 +66,7 @@ static int dir_unmount(const struct volume_spec *spec, bool force, char *why)
 }
 
 const struct volume_driver driver_dir = {
-	.name = "dir",
+	.kind = &volume_kinds[VOLUME_KIND_DIR],
 	.look = dir_look,
 	.mount = dir_mount,
 	.unmount = dir_unmount,

@@ -16,7 +16,7 @@ static const struct volume_driver *const drivers[] = {
 const struct volume_driver *volume_driver_named(const char *name)
 {
 	for (size_t i = 0; drivers[i]; i++)
-		if (strcmp(drivers[i]->name, name) == 0)
+		if (strcmp(drivers[i]->kind->driver, name) == 0)
 			return drivers[i];
 	return NULL;
 }

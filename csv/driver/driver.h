@@ -26,6 +26,7 @@
 #include "csv/iscsi_target.h"
 #include "csv/status.h"
 #include "csv/vm_lease.h"
+#include "csv/volume.h"
 #include "csv/witness_race.h"
 
 /* A disk of a volume that has no files. */
@@ -81,11 +82,7 @@ struct volume_spec {
 };
 
 struct volume_driver {
-	const char *name;
-	bool has_lun;			/* attach, admit and cut are meaningful */
-	bool mounts;			/* the cluster mounts it, and only with a right to write */
-	bool cuts;			/* a node can be cut off, with proof */
-	bool has_disks;			/* and no files */
+	const struct volume_kind *kind;
 
 	/* Whether the description can be valid; touches nothing. -EINVAL. NULL: always. */
 	int (*check)(const struct volume_spec *spec, char *why);

@@ -579,10 +579,7 @@ static int gfs2_unmount(const struct volume_spec *spec, bool force, char *why)
 }
 
 const struct volume_driver driver_gfs2 = {
-	.name = "gfs2",
-	.has_lun = true,
-	.mounts = true,
-	.cuts = true,
+	.kind = &volume_kinds[VOLUME_KIND_GFS2],
 	.check = gfs2_check,
 	.look = gfs2_look,
 	.format = gfs2_format,

@@ -565,11 +565,7 @@ static int lvm_detach(const struct volume_spec *spec, char *why)
 }
 
 const struct volume_driver driver_lvm = {
-	.name = "lvm",
-	.has_lun = true,
-	.mounts = true,
-	.cuts = true,
-	.has_disks = true,
+	.kind = &volume_kinds[VOLUME_KIND_LVM],
 	.check = lvm_check,
 	.look = lvm_look,
 	.format = lvm_format,

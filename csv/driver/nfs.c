@@ -201,8 +201,7 @@ static int nfs_unmount(const struct volume_spec *spec, bool force, char *why)
 }
 
 const struct volume_driver driver_nfs = {
-	.name = "nfs",
-	.mounts = true,
+	.kind = &volume_kinds[VOLUME_KIND_NFS],
 	.check = nfs_check,
 	.look = nfs_look,
 	.mount = nfs_mount,

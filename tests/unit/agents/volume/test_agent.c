@@ -157,8 +157,7 @@ static int odd_unmount(const struct volume_spec *spec, bool force, char *why)
 }
 
 static const struct volume_driver odd = {
-	.name = "odd",
-	.mounts = true,
+	.kind = &(const struct volume_kind){ "odd", .mounted = true },
 	.look = odd_look,
 	.mount = odd_mount,
 	.unmount = odd_unmount,
@@ -209,10 +208,8 @@ static int large_lease(const struct volume_spec *spec, struct vm_lease_holders *
 }
 
 static const struct volume_driver large = {
-	.name = "large",
-	.has_lun = true,
-	.mounts = true,
-	.has_disks = true,
+	.kind = &(const struct volume_kind){ "large", .mounted = true, .has_lun = true,
+					     .has_disks = true },
 	.look = large_look,
 	.mount = odd_mount,
 	.unmount = odd_unmount,
