@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterctl volume list, add and remove. */
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "backup/file.h"
 #include "backup/store.h"
 #include "base/buf.h"
@@ -34,8 +35,8 @@ static void row_of_volume(struct table *table, const json_t *volume, void *conte
 		    field_true(volume, "for_backups") ? ", for backups" : "");
 	table_cell(table, field_text(volume, "target"));
 	/* The cluster has only the user's word that a directory is shared. */
-	table_cell(table, strcmp(field_text(volume, "driver"), "dir") == 0
-				  ? "declared shared" : field_text(volume, "state"));
+	table_cell(table, volume_is_directory(volume) ? "declared shared"
+						      : field_text(volume, "state"));
 	table_cell_toned(table, *missing ? TABLE_WARN : TABLE_PLAIN, missing);
 	if (*field_text(volume, "mark_problem"))
 		json_array_append(context, json_object_get(volume, "mark_problem"));

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/wwid.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmdtable/commands.h"
@@ -38,7 +39,7 @@ static bool is_readable_here(const json_t *volume)
 {
 	if (volume_disk_is_for(volume))
 		return field_is(volume, "state", "online") && !field_true(volume, "unlisted");
-	return (field_is(volume, "driver", "dir") || field_is(volume, "state", "online")) &&
+	return (volume_is_directory(volume) || field_is(volume, "state", "online")) &&
 	       new_disk_volume_is_mounted(volume);
 }
 

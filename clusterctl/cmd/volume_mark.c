@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/client/volume.h"
@@ -179,7 +180,7 @@ static bool may_mark(struct ctl *ctl, const json_t *volume, bool force, struct c
 {
 	const char *name = field_text(volume, "name"), *target = field_text(volume, "target");
 
-	if (!field_is(volume, "driver", "dir") || field_true(volume, "for_backups"))
+	if (!volume_is_directory(volume) || field_true(volume, "for_backups"))
 		return CTL_REFUSE(ret_error, "invalid",
 				  "volume %s takes no mark: only a directory that holds VMs has "
 				  "one", name);

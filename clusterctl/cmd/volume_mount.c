@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -86,8 +87,8 @@ static void print_volume(struct ctl *ctl, const json_t *volume)
 	show_line(table, "export", field_text(volume, "source"));
 	show_line(table, "wwid", field_text(volume, "wwid"));
 	rows_of_portals(table, volume);
-	show_line(table, "state", field_is(volume, "driver", "dir") ? "declared shared"
-								    : field_text(volume, "state"));
+	show_line(table, "state", volume_is_directory(volume) ? "declared shared"
+							      : field_text(volume, "state"));
 	show_line(table, "reason", field_text(volume, "reason"));
 	show_line(table, "refused", field_text(volume, "refusal"));
 	show_line(table, "note", waits);
@@ -423,7 +424,7 @@ int volume_add_mounted(struct ctl *ctl, const struct cli_call *call, const char 
 							    : "no-format";
 	_cleanup_(secret_wipe) struct buf secret = { 0 };
 	struct ctl_error error = { 0 };
-	const char *field = strcmp(driver, "nfs") == 0 ? "source" : "wwid";
+	const char *field = cli_has(call, "device") ? "wwid" : "source";
 	bool existing = cli_has(call, "existing");
 	bool takes_lun = cli_has(call, "format-anyway") || (existing && cli_has(call, "device"));
 	json_t *volume;

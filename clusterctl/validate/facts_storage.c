@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/wwid.h"
@@ -29,7 +30,7 @@ static bool volume_is_for_node(const json_t *volume, const json_t *node)
 /* An offline volume need not be anywhere. A directory is never offline. */
 static bool volume_is_enabled(const json_t *volume)
 {
-	return field_is(volume, "driver", "dir") || field_is(volume, "state", "online") ||
+	return volume_is_directory(volume) || field_is(volume, "state", "online") ||
 	       field_is(volume, "state", "failed");
 }
 

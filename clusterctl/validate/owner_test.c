@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/mem.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/validate/facts.h"
@@ -325,7 +326,7 @@ json_t *owner_test_run(struct ctl *ctl, const json_t *volumes)
 		struct owner_test owner_test = { .ctl = ctl, .listed = volume };
 
 		/* A directory has no owner. */
-		if (!field_is(volume, "driver", "dir"))
+		if (!volume_is_directory(volume))
 			owner_test_volume(&owner_test, rows);
 		json_decref(owner_test.before);
 		json_decref(owner_test.devices);

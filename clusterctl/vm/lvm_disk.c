@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterctl/cli/subprocess.h"
@@ -16,7 +17,7 @@ enum { LOOK_PAUSE_MS = 200, SAY_MS = 10000, MIB = 1 << 20 };
 
 bool volume_disk_is_for(const json_t *volume)
 {
-	return field_is(volume, "driver", "lvm");
+	return volume_has_devices(volume);
 }
 
 const json_t *volume_first_for_files(const json_t *volumes)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/spelling.h"
@@ -354,7 +355,7 @@ bool new_disk_volume_is_mounted(const json_t *volume)
 	_cleanup_(freep) char *above = mem_printf("%s/..", target);
 	struct stat st, parent;
 
-	if (field_is(volume, "driver", "dir"))
+	if (volume_is_directory(volume))
 		return !*mark || volume_mark_find(target, mark) == 0;
 	return stat(target, &st) < 0 || stat(above, &parent) < 0 || st.st_dev != parent.st_dev;
 }

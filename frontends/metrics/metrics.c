@@ -2,6 +2,7 @@
 #include "frontends/metrics/metrics.h"
 
 #include "api/json_field.h"
+#include "api/volume_kind.h"
 #include "base/cleanup.h"
 #include "frontends/metrics/exposition.h"
 
@@ -58,7 +59,7 @@ static int has_room(const json_t *status)
 static int volume_online(const json_t *volume)
 {
 	/* A directory has no state: the cluster does not mount it. */
-	return field_is(volume, "driver", "dir") ? -1 : field_is(volume, "state", "online");
+	return volume_is_directory(volume) ? -1 : field_is(volume, "state", "online");
 }
 
 static const struct family {

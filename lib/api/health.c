@@ -4,6 +4,7 @@
 #include "api/json_field.h"
 #include "api/json_message.h"
 #include "api/sentences.h"
+#include "api/volume_kind.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
@@ -622,7 +623,7 @@ static void judge_volume(struct health_check *health_check, const json_t *volume
 {
 	const char *name = field_text(volume, "name"), *reason = field_text(volume, "reason");
 	json_int_t full = field_number(volume, "full_percent");
-	bool is_dir = field_is(volume, "driver", "dir");
+	bool is_dir = volume_is_directory(volume);
 
 	/* The administrator wants it so. */
 	if (!is_dir && (field_is(volume, "state", "offline") ||

@@ -25,7 +25,8 @@ noinst_LIBRARIES += %D%/libapi.a
 	%D%/severity.h \
 	%D%/vm_spec.c \
 	%D%/vm_spec.def \
-	%D%/vm_spec.h
+	%D%/vm_spec.h \
+	%D%/volume_kind.h
 
 unit_tests += tests/unit/api/test_health
 EXTRA_DIST += %D%/README.md

@@ -14,6 +14,7 @@
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "csv/faults.h"
+#include "csv/volume.h"
 #include "messages/surroundings.h"
 #include "messages/volume.h"
 #include "wire/json.h"
@@ -282,14 +283,37 @@ static json_t *view_volume_disk_format(const struct view *view)
 	return view_text(lvm_disks_are_all(view->record) ? "raw" : format);
 }
 
+/* A driver of a later version has none of the properties, and is no directory. */
+static const struct volume_kind *view_volume_kind(const struct view *view)
+{
+	static const struct volume_kind unknown = { .mounted = true };
+
+	return volume_kind(((const Wire__Volume *)view->record)->driver) ?: &unknown;
+}
+
+static json_t *view_volume_is_directory(const struct view *view)
+{
+	return json_boolean(!view_volume_kind(view)->mounted);
+}
+
+static json_t *view_volume_has_lun(const struct view *view)
+{
+	return json_boolean(view_volume_kind(view)->has_lun);
+}
+
+static json_t *view_volume_has_devices(const struct view *view)
+{
+	return json_boolean(view_volume_kind(view)->has_disks);
+}
+
 /* A directory has no owner that reports on it, so this node's own look counts. */
 static json_t *view_volume_size(const struct view *view)
 {
 	const Wire__Volume *volume = view->record;
 	const Wire__Room *room = usage_counters_room(view->source->usage, volume->name);
 
-	return view_number(room && strcmp(volume->driver, "dir") == 0 ? room->size_mib
-								      : volume->size_mib);
+	return view_number(room && !view_volume_kind(view)->mounted ? room->size_mib
+								    : volume->size_mib);
 }
 
 static json_t *view_volume_free(const struct view *view)
@@ -299,7 +323,7 @@ static json_t *view_volume_free(const struct view *view)
 
 	if (volume->free_mib)
 		return view_number(volume->free_mib - 1);
-	if (!room || strcmp(volume->driver, "dir") != 0)
+	if (!room || view_volume_kind(view)->mounted)
 		return NULL;
 	return view_number(room->free_mib - room->free_mib % (room->size_mib / 100 + 1));
 }
@@ -328,6 +352,11 @@ static const struct view_field volume_fields[] = {
 	{ "reason", TEXT, "why it is in that state, and what to do" },
 	{ "want", WORD, "the state that an administrator requested" },
 	{ "driver", TEXT, "`dir`, `nfs`, `gfs2` or `lvm`" },
+	{ "is_directory", BOOLEAN, "the cluster does not mount it, so its `state` says nothing",
+	  view_volume_is_directory },
+	{ "has_lun", BOOLEAN, "it is on a LUN", view_volume_has_lun },
+	{ "has_devices", BOOLEAN, "its disks are block devices, and it holds no files",
+	  view_volume_has_devices },
 	{ "target", TEXT, "its directory, the same on every node" },
 	{ "source", TEXT, "for `nfs`: `SERVER:/EXPORT`" },
 	{ "wwid", TEXT, "the wwid of its LUN, `naa.…`" },
@@ -395,7 +424,8 @@ const struct view_table view_volume = { "Volume", &wire__volume__descriptor, vol
 static const struct view_field watched_fields[] = {
 	{ "id" }, { "name" }, { "state" }, { "reason" }, { "driver" }, { "target" },
 	{ "for_backups" }, { "size_mib" }, { "free_mib" }, { "full_percent" }, { "missing_on" },
-	{ "there_on" }, { "unmarked_on" }, { "mark_state" }, { "mark_problem" }, { 0 },
+	{ "there_on" }, { "unmarked_on" }, { "mark_state" }, { "mark_problem" },
+	{ "is_directory" }, { "has_lun" }, { "has_devices" }, { 0 },
 };
 const struct view_table view_volume_watched = { "Brief volume", &wire__volume__descriptor,
 						watched_fields, .like = &view_volume };

@@ -5,20 +5,21 @@ import { type Input, MORE, command, primary, report } from "../dialogs/inputs";
 import { uploadImage } from "../forms/image";
 import { newVm } from "../forms/vm_new";
 import { volumeSettings } from "../forms/volume";
-import { hosts, namesOf } from "../lib/model";
+import { hasProperty, hosts, namesOf } from "../lib/model";
 import { some } from "../lib/words";
 import type { Actions } from "../ui/actions";
 
-export function volumeActions({ name, driver, for_backups: isStore }: BriefVolume): Actions {
+export function volumeActions(volume: BriefVolume): Actions {
+  const { name, for_backups: isStore } = volume;
   const act = (text: string, word: string, ...inputs: Input[]) => command(text, `volume ${word}`, [name], { inputs });
-  const isLun = !["dir", "nfs"].includes(driver);
+  const isLun = hasProperty(volume, "has_lun");
   return [
     !isStore && primary(uploadImage(name)),
     volumeSettings(name),
     !isStore && report("Find unregistered VMs", `Unregistered VMs on ${name}`, "volume vms", [name]),
     isLun && act("Grow", "grow"),
     isLun && act("Change owner", "move", { id: "node", label: "Node", choices: namesOf(hosts()), isNeeded: true }),
-    ...(driver === "dir"
+    ...(hasProperty(volume, "is_directory")
       ? []
       : [
           act("Bring online", "online", {

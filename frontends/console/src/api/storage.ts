@@ -7,6 +7,9 @@ export interface BriefVolume {
   state: string;
   reason: string;
   driver: string;
+  is_directory?: boolean;
+  has_lun?: boolean;
+  has_devices?: boolean;
   target: string;
   for_backups: boolean;
   size_mib: number;

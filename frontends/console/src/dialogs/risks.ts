@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Which commands get a red button, and which ask for a name first: all that do so in a shell, and a few more.
 import type { Options } from "../api/commands";
-import { model, named } from "../lib/model";
+import { hasProperty, model, named } from "../lib/model";
 
 const DANGEROUS = /\b(remove|reset|revert|stop|failover|offline|maintenance|disarm|approve|upgrade)$/;
 const DANGEROUS_OPTIONS = [
@@ -16,7 +16,8 @@ const DANGEROUS_OPTIONS = [
   "shutdown",
 ];
 
-const isLun = (name: string) => !["dir", "nfs"].includes(named(model.volumes, name)?.driver ?? "");
+/** A volume that the page does not know may be a LUN. */
+const isLun = (name: string) => model.volumes.every(one => one.name !== name || hasProperty(one, "has_lun"));
 
 const NAMES: Record<string, ((args: string[], options: Options) => string | boolean | undefined) | undefined> = {
   "node fence": ([name]) => name,

@@ -46,7 +46,11 @@ export const nodeNames = (ids: number[]): string[] =>
   ids.flatMap(id => namesOf(model.nodes.filter(node => node.id === id)));
 export const hosts = (): BriefNode[] => model.nodes.filter(node => !node.witness);
 export const vmVolumes = (): BriefVolume[] => model.volumes.filter(volume => !volume.for_backups);
-export const fileVolumes = (): BriefVolume[] => vmVolumes().filter(volume => volume.driver !== "lvm");
+/** A daemon before 0.3.0 sends no properties of volumes, and has only these drivers with them. */
+const OLD_DRIVERS = { is_directory: ["dir"], has_lun: ["gfs2", "lvm"], has_devices: ["lvm"] };
+export const hasProperty = (volume: BriefVolume, name: keyof typeof OLD_DRIVERS): boolean =>
+  volume[name] ?? OLD_DRIVERS[name].includes(volume.driver);
+export const fileVolumes = (): BriefVolume[] => vmVolumes().filter(volume => !hasProperty(volume, "has_devices"));
 export const stores = (): BriefVolume[] => model.volumes.filter(volume => volume.for_backups);
 export const hasDied = (node: BriefNode): boolean => node.state === "lost" || (node.state === "off" && !node.drained);
 export const isOff = (vm: { state: string }): boolean => ["stopped", "failed", "saved"].includes(vm.state);

@@ -4,7 +4,7 @@ import type { Operation } from "../api/activity";
 import type { BriefNode } from "../api/cluster";
 import type { BriefVolume } from "../api/storage";
 import type { BriefVm } from "../api/vm";
-import { model } from "../lib/model";
+import { hasProperty, model } from "../lib/model";
 import { bytes, count, duration, joined, mib, percent, sum } from "../lib/words";
 import { Badge, Link, Meter, type Tone, toneOf } from "./parts";
 
@@ -100,6 +100,6 @@ export function VolumeMeter({ volume, isBare }: { volume: BriefVolume; isBare?: 
 
 /** The cluster does not mount a plain directory, so its record says "offline" for ever. */
 export function VolumeBadge({ volume }: { volume: BriefVolume }) {
-  if (volume.driver !== "dir") return <Badge text={volume.state} />;
+  if (!hasProperty(volume, "is_directory")) return <Badge text={volume.state} />;
   return volume.missing_on.length ? <Badge tone="warn" text="missing" /> : <Badge tone="good" text="declared shared" />;
 }

@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/volume_kind.h"
 #include "base/mem.h"
 #include "clusterd/control/words.h"
+#include "csv/volume.h"
 #include "wire/message.h"
 
 static const struct {
@@ -277,4 +279,42 @@ static void test_released(void)
 	}
 }
 
-UNIT_MAIN("clusterd/control/view", { "released", test_released }, { "tables", test_tables })
+/* A client finds the same properties in an older daemon's answer, and believes a newer one's. */
+static void test_volume_kinds(void)
+{
+	json_auto_t *later = control_fixture_parse("{'driver':'ceph','has_devices':true}");
+	struct core *core = control_fixture_core(0, 0);
+
+	for (const struct volume_kind *kind = volume_kinds; kind < volume_kinds + VOLUME_KINDS;
+	     kind++) {
+		Wire__Volume volume = WIRE__VOLUME__INIT;
+		struct api_error refusal = { 0 };
+		json_auto_t *list = NULL;
+		json_t *json = NULL;
+		size_t pages, i;
+
+		volume.id = 900;
+		volume.name = (char *)"probe";
+		volume.target = (char *)"/clusterstorage/probe";
+		volume.driver = (char *)kind->driver;
+		control_fixture_load(core, WIRE__TABLE__TABLE_VOLUME, volume.id, &volume.base);
+		list = control_fixture_read(core, "{'do':'volumes'}", &pages, &refusal);
+		json_array_foreach(list, i, json)
+			if (field_is(json, "name", "probe"))
+				break;
+		CU_ASSERT_EQUAL(json_object_get(json, "is_directory"),
+				json_boolean(!kind->mounted));
+		CU_ASSERT_EQUAL(json_object_get(json, "has_lun"), json_boolean(kind->has_lun));
+		CU_ASSERT_EQUAL(json_object_get(json, "has_devices"),
+				json_boolean(kind->has_disks));
+		json_object_del(json, "is_directory");
+		json_object_del(json, "has_devices");
+		CU_ASSERT_EQUAL(volume_is_directory(json), !kind->mounted);
+		CU_ASSERT_EQUAL(volume_has_devices(json), kind->has_disks);
+	}
+	CU_ASSERT_TRUE(volume_has_devices(later));
+	core_free(core);
+}
+
+UNIT_MAIN("clusterd/control/view", { "released", test_released }, { "tables", test_tables },
+	  { "volume kinds", test_volume_kinds })
