@@ -720,7 +720,7 @@ static const struct cli_command commands[] = {
 		.words = "vm nic add",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
 		.options = {
-			{ "model", "MODEL", "model of the card (default virtio)" },
+			{ "model", "MODEL", "model of the card (default: like the first card)" },
 			{ "mac", "ADDRESS",
 			  "MAC address of the card (default: a new one)", CLI_MAC },
 			ONLY_PLAN,

@@ -388,7 +388,7 @@ static bool take_identity(struct guest *guest, const struct import_told *told,
 		if (identity_keeps_mac(import->vms, nic->mac) && *nic->mac)
 			continue;
 		if (nic->vlan)
-			identity_new_mac(import->vms, import->name, i, guest->macs[i]);
+			identity_new_mac(import->vms, NULL, import->name, guest->macs[i]);
 		nic->mac = guest->macs[i];
 	}
 	if (!*told->described->uuid)

@@ -17,11 +17,9 @@
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/new_disk.h"
 #include "domain/definition.h"
-#include "domain/device/nic.h"
-#include "domain/edit.h"
+#include "domain/device/choice.h"
 #include "domain/import.h"
 #include "domain/template.h"
-#include "process/clock.h"
 #include "wire/limits.h"
 
 enum { MEMORY_MIB = 4096, CPUS = 2, CPUS_MAX = 4096 };
@@ -30,7 +28,7 @@ struct new_vm {
 	struct import import; /* what the cluster has, and the definition */
 	struct new_disks disks;
 	char *name;
-	bool lacks_virtio; /* the guest has no drivers for that */
+	struct choice choice;
 };
 
 /* ---- what is asked for ---- */
@@ -176,7 +174,7 @@ static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
 	if (windows_is_asked(new_vm->import.call) &&
 	    !windows_suit(&new_vm->import, &spec, &drivers, ret_error))
 		return NULL;
-	new_vm->lacks_virtio = !spec.virtio;
+	new_vm->choice.lacks_virtio = !spec.virtio;
 	template_write(&spec, &xml);
 	return buf_steal_str(&xml);
 }
@@ -187,7 +185,7 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 {
 	char target[HARDWARE_TARGET_SIZE] = "vda";
 
-	if (new_vm->lacks_virtio)
+	if (new_vm->choice.lacks_virtio)
 		target[0] = 's';
 	for (size_t i = 0; i < new_vm->disks.n; i++) {
 		const struct new_disk *made = &new_vm->disks.disks[i];
@@ -198,7 +196,7 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 			;
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
-		disk.bus = new_vm->lacks_virtio ? "sata" : NULL;
+		disk.bus = new_vm->choice.lacks_virtio ? "sata" : NULL;
 		disk.is_device = made->is_device;
 		if (!made->is_there)
 			disk.room = made->discards ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
@@ -221,25 +219,14 @@ static bool read_nic(char *word, struct nic_settings *ret, char ret_why[DOMAIN_W
 	return ret->kind;
 }
 
-/* Settings name their card by its address, so it cannot wait for the daemon to give it one. */
-static void make_mac(const struct import *import, const struct hardware *hardware,
-		     char ret[DOMAIN_MAC_SIZE])
-{
-	uint64_t position = clock_wall_ms() << 16;
-
-	do
-		domain_mac(import->xml, position++, ret);
-	while (identity_of_mac(import->vms, ret) ||
-	       domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__NIC, ret, NULL));
-}
-
 static bool add_nic(struct import *import, struct hardware *hardware, const char *word,
-		    const char *model, struct ctl_error *ret_error)
+		    const struct choice *choice, struct ctl_error *ret_error)
 {
 	_cleanup_(freep) char *copy = mem_strdup(word);
 	char why[DOMAIN_WHY_SIZE], mac[DOMAIN_MAC_SIZE];
 	struct nic_settings settings = { 0 };
 	bool has_more = strchr(word, ',');
+	const char *model;
 
 	if (!read_nic(copy, &settings, why)) {
 		*ret_error =
@@ -255,7 +242,8 @@ static bool add_nic(struct import *import, struct hardware *hardware, const char
 	if (has_more && !import_ask_vms(import, ret_error))
 		return false;
 	if (has_more)
-		make_mac(import, hardware, mac);
+		identity_new_mac(import->vms, hardware, import->name, mac);
+	model = choice_nic_model(hardware, choice, &settings);
 	nic_settings_default(&settings, hardware, model, windows_is_asked(import->call));
 	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, model,
 							  has_more ? mac : NULL, settings.queues });
@@ -281,8 +269,7 @@ static bool add_hardware(struct new_vm *new_vm, struct ctl_error *ret_error)
 	add_disks(new_vm, hardware);
 	for (size_t i = 0; i < call->given_n; i++)
 		if (strcmp(call->given[i].option->name, "nic") == 0 &&
-		    !add_nic(import, hardware, call->given[i].value,
-			     new_vm->lacks_virtio ? "e1000e" : "virtio", ret_error))
+		    !add_nic(import, hardware, call->given[i].value, &new_vm->choice, ret_error))
 			return false;
 	domain_edit_write(hardware, &xml);
 	free(import->xml);

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "clusterctl/spec/plan.h"
 #include "clusterctl/vm/identity.h"
-#include "domain/device/nic.h"
+#include "domain/device/choice.h"
 #include "wire/limits.h"
 
 #define NIC WIRE__DOM_CHANGE__KIND__NIC
@@ -73,23 +73,19 @@ static bool card_choose_mac(struct spec_plan *plan, const char *given, char ret[
 	}
 	if (!import_ask_vms(&plan->import, ret_error))
 		return false;
-	do
-		domain_mac(plan->import.name, ctl_random_number(), ret);
-	while (identity_of_mac(plan->import.vms, ret) ||
-	       domain_edit_find(plan->hardware, NIC, ret, NULL));
+	identity_new_mac(plan->import.vms, plan->hardware, plan->import.name, ret);
 	return true;
 }
 
-/* By default a new card is like the first one, for which the guest has a driver. */
 static bool card_add(struct spec_plan *plan, const json_t *entry, struct nic_settings *settings,
 		     char ret_mac[DOMAIN_MAC_SIZE], struct ctl_error *ret_error)
 {
-	const json_t *first = json_array_get(json_object_get(plan->before, "nics"), 0);
-	const char *model = field_text(*field_text(entry, "model") ? entry : first, "model");
+	const char *model = field_text(entry, "model");
 	const json_t *os = json_object_get(plan->given, "os") ? plan->given : plan->before;
 
 	if (!*model)
-		model = plan->lacks_virtio ? "e1000e" : "virtio";
+		model = choice_nic_model(plan->hardware, &(struct choice){ plan->lacks_virtio },
+					 settings);
 	if (!text_valid_name(model, WIRE_NAME_MAX))
 		return CTL_REFUSE(ret_error, "invalid",
 				  "the model of a network card must be a name like virtio, not "

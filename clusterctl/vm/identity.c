@@ -3,7 +3,7 @@
 
 #include "api/json_field.h"
 #include "clusterctl/client/session.h"
-#include "process/clock.h"
+#include "domain/device/choice.h"
 
 #include <strings.h>
 
@@ -65,14 +65,17 @@ bool identity_keeps_mac(const json_t *vms, const char *mac)
 	return !owner;
 }
 
-void identity_new_mac(const json_t *vms, const char *name, size_t card, char ret[DOMAIN_MAC_SIZE])
+static bool some_vm_has_mac(const void *vms, const char *mac)
 {
-	/* Two clusters on one network may import guests of the same name. */
-	uint64_t position = (clock_wall_ms() << 16) + (card << 8);
+	return identity_of_mac(vms, mac);
+}
 
-	do
-		domain_mac(name, position++, ret);
-	while (identity_of_mac(vms, ret));
+void identity_new_mac(const json_t *vms, const struct hardware *hardware, const char *name,
+		      char ret[DOMAIN_MAC_SIZE])
+{
+	/* Two clusters on one network may have guests of the same name. */
+	choice_mac(hardware, &(struct choice){ .is_taken = some_vm_has_mac, .context = vms }, name,
+		   ctl_random_number(), ret);
 }
 
 bool identity_keeps_uuid(const json_t *vms, const char *uuid)
@@ -101,7 +104,7 @@ void identity_settle(const json_t *vms, struct foreign *foreign)
 		if (identity_keeps_mac(vms, nic.mac) && (*nic.mac || !nic.vlan))
 			continue;
 		if (nic.vlan)
-			identity_new_mac(vms, domain_import_name(foreign), at, mac);
+			identity_new_mac(vms, NULL, domain_import_name(foreign), mac);
 		domain_import_set_mac(foreign, at - 1, mac);
 	}
 }

@@ -8,6 +8,7 @@
 #define CLUSTERCTL_VM_IDENTITY_H
 
 #include "domain/definition.h"
+#include "domain/edit.h"
 #include "domain/import.h"
 
 #include <jansson.h>
@@ -26,7 +27,8 @@ bool identity_keeps_uuid(const json_t *vms, const char *uuid);
 /* Takes out of a definition what another VM has. */
 void identity_settle(const json_t *vms, struct foreign *foreign);
 
-/* An address that no VM has. A VLAN is recorded by the address, so its card needs one early. */
-void identity_new_mac(const json_t *vms, const char *name, size_t card, char ret[DOMAIN_MAC_SIZE]);
+/* Settings name a card by its address, so it may need one early. hardware may be NULL. */
+void identity_new_mac(const json_t *vms, const struct hardware *hardware, const char *name,
+		      char ret[DOMAIN_MAC_SIZE]);
 
 #endif

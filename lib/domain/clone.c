@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "domain/boot_medium.h"
+#include "domain/device/choice.h"
 #include "domain/device/genid.h"
 #include "domain/device/vlans.h"
 #include "domain/edit_private.h"
@@ -35,7 +36,8 @@ static void renew_nvram(xmlNode *root, const char *path)
 
 static void renew_nics(struct hardware *hardware, const struct clone_identity *identity)
 {
-	uint64_t position = 0;
+	const struct choice choice = { .is_taken = identity->mac_is_used,
+				       .context = identity->context };
 
 	for (xmlNode *nic = dom_child(hardware->devices, "interface"); nic;
 	     nic = dom_next(nic, "interface")) {
@@ -44,10 +46,7 @@ static void renew_nics(struct hardware *hardware, const struct clone_identity *i
 		xmlNode *port = dom_child(dom_child(nic, "virtualport"), "parameters");
 		char mac[DOMAIN_MAC_SIZE];
 
-		do
-			domain_mac(identity->uuid, position++, mac);
-		while (identity->mac_is_used(identity->context, mac) ||
-		       edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__NIC, mac));
+		choice_mac(hardware, &choice, identity->uuid, 0, mac);
 		if (vlan) {
 			vlans_set(hardware->root, old, 0);
 			vlans_set(hardware->root, mac, vlan);

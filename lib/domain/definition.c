@@ -10,10 +10,12 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/canonical.h"
+#include "domain/device/choice.h"
 #include "domain/device/genid.h"
 #include "domain/device/tpm.h"
 #include "domain/device/vlans.h"
 #include "domain/disk_policy.h"
+#include "domain/edit_private.h"
 #include "domain/hardware_read.h"
 #include "domain/host_devices.h"
 #include "domain/refusal.h"
@@ -384,18 +386,6 @@ static int set_policies(struct reading *reading)
 	return disk_policy_disks(reading->root, reading->rules, &reading->why);
 }
 
-static bool mac_is_taken(const xmlNode *devices, const char *mac)
-{
-	for (const xmlNode *at = dom_child(devices, "interface"); at;
-	     at = dom_next(at, "interface")) {
-		const char *other = dom_of(at, "mac", "address");
-
-		if (other && strcasecmp(other, mac) == 0)
-			return true;
-	}
-	return false;
-}
-
 void domain_mac(const char *uuid, uint64_t position, char ret[DOMAIN_MAC_SIZE])
 {
 	uint64_t digest = digest_add(digest_start(), uuid, strlen(uuid) + 1);
@@ -407,19 +397,17 @@ void domain_mac(const char *uuid, uint64_t position, char ret[DOMAIN_MAC_SIZE])
 
 static int add_macs(struct reading *reading)
 {
-	const xmlNode *devices = dom_child(reading->root, "devices");
-	const struct domain_rules *rules = reading->rules;
-	uint64_t position = 0;
+	const struct hardware hardware = { .devices = dom_child(reading->root, "devices") };
+	const struct choice choice = { .is_taken = reading->rules->mac_is_used,
+				       .context = reading->rules->context };
 
-	for (xmlNode *at = dom_child(devices, "interface"); at; at = dom_next(at, "interface")) {
+	for (xmlNode *at = dom_child(hardware.devices, "interface"); at;
+	     at = dom_next(at, "interface")) {
 		char mac[DOMAIN_MAC_SIZE];
 
 		if (dom_of(at, "mac", "address"))
 			continue;
-		do
-			domain_mac(reading->domain->uuid, position++, mac);
-		while (mac_is_taken(devices, mac) ||
-		       (rules->mac_is_used && rules->mac_is_used(rules->context, mac)));
+		choice_mac(&hardware, &choice, reading->domain->uuid, 0, mac);
 		if (!dom_child(at, "mac"))
 			dom_add_first(at, "mac");
 		dom_set_attr(dom_child(at, "mac"), "address", mac);

@@ -30,6 +30,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/boot_order.c \
 	%D%/device/boot_order.h \
 	%D%/device/changes_file.h \
+	%D%/device/choice.c \
+	%D%/device/choice.h \
 	%D%/device/disk_limits.c \
 	%D%/device/disk_limits.h \
 	%D%/device/disk_discard.c \

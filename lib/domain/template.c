@@ -31,6 +31,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "domain/device/choice.h"
 #include "domain/device/vlans.h"
 #include "domain/edit.h"
 #include "domain/hyperv.h"
@@ -220,7 +221,7 @@ static void put_helpers(const struct vm_template *spec, struct buf *out)
 static void put_nic(const struct vm_template *spec, const struct template_nic *nic,
 		    struct buf *out)
 {
-	const char *usual = spec->virtio ? "virtio" : "e1000e";
+	const char *usual = choice_nic_model(NULL, &(struct choice){ !spec->virtio }, NULL);
 
 	buf_append_str(out, "    <interface type='bridge'>\n");
 	if (nic->mac && *nic->mac)

@@ -9,7 +9,7 @@
 #include "api/json_field.h"
 #include "base/text.h"
 #include "clusterd/core/vm/identity.h"
-#include "domain/device/nic.h"
+#include "domain/device/choice.h"
 #include "domain/tuning.h"
 #include "messages/cluster.h"
 #include "messages/tuning.h"
@@ -37,13 +37,9 @@ static int check_mac(const struct hardware_change *changing, const char *mac)
 	return 0;
 }
 
-static void choose_mac(const struct hardware_change *changing, char ret[DOMAIN_MAC_SIZE])
+static bool cluster_has_mac(const void *state, const char *mac)
 {
-	uint64_t position = 0;
-
-	do
-		domain_mac(changing->vm->uuid, position++, ret);
-	while (identity_mac_owner(changing->builder->source->state, ret, 0));
+	return identity_mac_owner(state, mac, 0);
 }
 
 /* ---------------------------------------------------------------- settings */
@@ -140,6 +136,8 @@ static int take_new_nic(struct hardware_change *changing, char free_mac[DOMAIN_M
 {
 	struct command_builder *builder = changing->builder;
 	const char *model = command_text(builder, "model"), *mac = command_text(builder, "mac");
+	const struct choice choice = { .is_taken = cluster_has_mac,
+				       .context = builder->source->state };
 	int error;
 
 	if (!command_text(builder, "bridge") == !command_text(builder, "network"))
@@ -147,13 +145,13 @@ static int take_new_nic(struct hardware_change *changing, char free_mac[DOMAIN_M
 	error = take_nic_settings(builder, ret_wanted);
 	if (error)
 		return error;
-	*ret = (struct edit_nic){ ret_wanted->kind, ret_wanted->source, model ? model : "virtio",
-				  mac ? mac : free_mac };
+	model = model ?: choice_nic_model(changing->hardware, &choice, ret_wanted);
+	*ret = (struct edit_nic){ ret_wanted->kind, ret_wanted->source, model, mac ?: free_mac };
 	if (!text_valid_name(ret->model, WIRE_NAME_MAX))
 		return REFUSE(builder, "invalid", MSG_VM_NIC_MODEL, ret->model);
 	if (mac)
 		return check_mac(changing, mac);
-	choose_mac(changing, free_mac);
+	choice_mac(changing->hardware, &choice, changing->vm->uuid, 0, free_mac);
 	return 0;
 }
 

@@ -30,7 +30,7 @@ struct scene {
 };
 
 /* runs: as what, if not as it is defined. */
-static struct scene begin_as(Wire__Vm__Phase phase, const char *runs)
+static struct scene begin_with(Wire__Vm__Phase phase, const char *defined, const char *runs)
 {
 	struct scene scene = { .core = control_fixture_core(0, 0) };
 	_cleanup_(domain_freep) struct domain *domain = NULL, *live = NULL;
@@ -38,7 +38,7 @@ static struct scene begin_as(Wire__Vm__Phase phase, const char *runs)
 	Wire__Vm vm = WIRE__VM__INIT;
 	char why[DOMAIN_WHY_SIZE];
 
-	CU_ASSERT_EQUAL_FATAL(domain_read(DEFINITION, strlen(DEFINITION), NULL, &domain, why,
+	CU_ASSERT_EQUAL_FATAL(domain_read(defined, strlen(defined), NULL, &domain, why,
 					  sizeof(why)), 0);
 	domain_canonical(domain, &xml);
 	vm.id = 100;
@@ -55,6 +55,11 @@ static struct scene begin_as(Wire__Vm__Phase phase, const char *runs)
 	}
 	control_fixture_load(scene.core, WIRE__TABLE__TABLE_VM, vm.id, &vm.base);
 	return scene;
+}
+
+static struct scene begin_as(Wire__Vm__Phase phase, const char *runs)
+{
+	return begin_with(phase, DEFINITION, runs);
 }
 
 static struct scene begin(Wire__Vm__Phase phase)
@@ -357,7 +362,45 @@ static void test_no_card(void)
 	end(&scene);
 }
 
+#define MACHINE(clock, devices)                                                                    \
+	"<domain type='kvm'><name>web1</name><memory unit='MiB'>64</memory>"                       \
+	"<uuid>24a2fa07-4b94-5348-8da7-519dd38d7895</uuid><os><type>hvm</type></os>"               \
+	"<clock offset='" clock "'/><devices>" devices "</devices></domain>"
+#define DISK(target, bus)                                                                          \
+	"<disk type='file' device='disk'><source file='/v/" target "'/><target dev='" target      \
+	"' bus='" bus "'/></disk>"
+#define CARD(model)                                                                                \
+	"<interface type='bridge'><source bridge='br0'/><model type='" model "'/></interface>"
+
+static void test_card_model(void)
+{
+	static const struct {
+		const char *definition, *more, *model;
+	} cases[] = {
+		{ MACHINE("utc", ""), "", "virtio" },
+		{ MACHINE("utc", DISK("sda", "scsi")), "", "virtio" },
+		{ MACHINE("localtime", DISK("sda", "sata")), "", "e1000e" },
+		{ MACHINE("localtime", DISK("sda", "sata") DISK("vda", "virtio")), "", "e1000e" },
+		{ MACHINE("localtime", DISK("vda", "virtio") CARD("e1000")), "", "e1000" },
+		{ MACHINE("utc", DISK("sda", "sata") CARD("virtio")), "", "virtio" },
+		{ MACHINE("utc", CARD("e1000")), ",'model':'rtl8139'", "rtl8139" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct scene scene = begin_with(WIRE__VM__PHASE__OFF, cases[i].definition, NULL);
+		_cleanup_(freep) char *request = mem_printf(
+			"{'do':'vm-nic-add','name':'web1','bridge':'br0',"
+			"'mac':'52:54:00:00:00:00'%s}",
+			cases[i].more);
+
+		CU_ASSERT_PTR_NULL_FATAL(ask(&scene, request));
+		CU_ASSERT_STRING_EQUAL(scene.change->essence->nics[0]->model, cases[i].model);
+		end(&scene);
+	}
+}
+
 UNIT_MAIN("clusterd/control/command_hardware", { "less and more", test_less_and_more },
 	  { "vcpus", test_vcpus }, { "off", test_off }, { "devices", test_devices },
 	  { "behind", test_behind }, { "level", test_level }, { "no card", test_no_card },
-	  { "card settings", test_card_settings }, { "refused", test_refused })
+	  { "card settings", test_card_settings }, { "refused", test_refused },
+	  { "card model", test_card_model })
