@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The hardware of a VM: vm set memory=, vcpus= and boot=, vm disk, vm cd and vm nic. */
 #include "api/json_field.h"
+#include "api/vm_spec.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -13,7 +14,7 @@
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/new_disk.h"
 #include "clusterctl/vm/vm_directory.h"
-#include "domain/edit.h"
+#include "domain/device/choice.h"
 #include "image/qcow2.h"
 
 #include <errno.h>
@@ -416,19 +417,10 @@ static json_t *disk_request(const struct cli_call *call, const char *path, const
 	return request;
 }
 
-/* Nearly always the target that the cluster gives the disk: its file is named after that. */
-static void guess_target(const json_t *vm, char target[HARDWARE_TARGET_SIZE])
+static bool vm_has_target(const void *vm, const char *target)
 {
-	const json_t *disks = json_object_get(json_object_get(vm, "essence"), "disks"), *disk;
-	bool taken;
-	size_t i;
-
-	text_copy(target, HARDWARE_TARGET_SIZE, "vda");
-	do {
-		taken = false;
-		json_array_foreach(disks, i, disk)
-			taken |= field_is(disk, "target", target);
-	} while (taken && domain_edit_next_target(target));
+	return vm_spec_device(json_object_get(json_object_get(vm, "essence"), "disks"), "target",
+			      target);
 }
 
 /* VOLUME:SIZE: an image in the directory of the VM. */
@@ -447,7 +439,8 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 	if (!vm_directory_holds_disk(field_text(disks->disks[0].volume, "target"), disks->vm, vm) &&
 	    !new_disks_choose_directories(disks, ctl, ret_error))
 		return false;
-	guess_target(vm, target);
+	/* The file is named after the target that the cluster nearly always gives the disk. */
+	choice_target(NULL, &(struct choice){ .is_taken = vm_has_target, .context = vm }, target);
 	new_disks_place(disks, 0, wanted && text_valid_name(wanted, 8) ? wanted : target);
 	if (!cli_has(call, "plan"))
 		return new_disks_make(disks, ctl, ret_error);

@@ -183,17 +183,13 @@ static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
 
 static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 {
-	char target[HARDWARE_TARGET_SIZE] = "vda";
+	char target[HARDWARE_TARGET_SIZE];
 
-	if (new_vm->choice.lacks_virtio)
-		target[0] = 's';
 	for (size_t i = 0; i < new_vm->disks.n; i++) {
 		const struct new_disk *made = &new_vm->disks.disks[i];
 		struct edit_disk disk = { .format = made->format, .target = target };
 
-		while (domain_edit_find(hardware, WIRE__DOM_CHANGE__KIND__DISK, target, NULL) &&
-		       domain_edit_next_target(target))
-			;
+		choice_target(hardware, &new_vm->choice, target);
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
 		disk.bus = new_vm->choice.lacks_virtio ? "sata" : NULL;

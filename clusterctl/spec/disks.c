@@ -10,6 +10,7 @@
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/lvm_disk.h"
+#include "domain/device/choice.h"
 #include "domain/device/disk_limits.h"
 
 #define DISK WIRE__DOM_CHANGE__KIND__DISK
@@ -131,24 +132,29 @@ static bool target_is_taken(const struct spec_plan *plan, const char *target)
 	       spec_essence_disk(json_object_get(plan->record, "live"), target);
 }
 
+static bool target_is_claimed(const void *context, const char *target)
+{
+	const struct spec_plan *plan = context;
+
+	return target_is_taken(plan, target) ||
+	       vm_spec_device(json_object_get(plan->given, "disks"), "target", target);
+}
+
 /* A new disk comes after the last one, so that all keep their positions in the list. */
-static bool disk_choose_target(const struct spec_plan *plan, const char *given,
+static bool disk_choose_target(const struct spec_plan *plan, const json_t *entry,
 			       char ret[HARDWARE_TARGET_SIZE], struct ctl_error *ret_error)
 {
-	const json_t *present = json_object_get(plan->before, "disks");
-	const json_t *entries = json_object_get(plan->given, "disks");
-	const char *last = field_text(json_array_get(present, json_array_size(present) - 1),
-				      "target");
+	const struct choice choice = { plan->lacks_virtio, .follows_disks = true,
+				       .is_taken = target_is_claimed, .context = plan };
+	const char *given = field_text(entry, "target");
 
 	if (*given && !domain_edit_is_target(given))
 		return CTL_REFUSE(ret_error, "invalid",
 				  "the target of a disk must look like vdb, not '%.40s'", given);
-	if (!domain_edit_is_target(last))
-		last = plan->lacks_virtio ? "sda" : "vda";
-	text_copy(ret, HARDWARE_TARGET_SIZE, *given ? given : last);
-	while (!*given && (target_is_taken(plan, ret) || vm_spec_device(entries, "target", ret)) &&
-	       domain_edit_next_target(ret))
-		continue;
+	if (*given)
+		text_copy(ret, HARDWARE_TARGET_SIZE, given);
+	else
+		choice_target(plan->hardware, &choice, ret);
 	return !target_is_taken(plan, ret) ||
 	       CTL_REFUSE(ret_error, "invalid", "the target %s belongs to a CD drive, a cloud-init "
 			  "seed, or a disk that %s has until its next start: choose another one",
@@ -161,7 +167,7 @@ static bool disk_add(struct spec_plan *plan, size_t i, struct ctl_error *ret_err
 	const json_t *entry = plan->new_entries[i];
 	char target[HARDWARE_TARGET_SIZE];
 
-	if (!disk_choose_target(plan, field_text(entry, "target"), target, ret_error))
+	if (!disk_choose_target(plan, entry, target, ret_error))
 		return false;
 	new_disks_place(&plan->disks, i, target);
 	json_object_set_new(plan->source.files, disk->path, json_integer((json_int_t)disk->bytes));

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/definition.h"
+#include "domain/device/choice.h"
 #include "domain/device/vlans.h"
 #include "domain/edit_private.h"
 #include "domain/hardware_read.h"
@@ -398,20 +399,6 @@ bool domain_edit_next_target(char target[HARDWARE_TARGET_SIZE])
 	return true;
 }
 
-/* "sda" is on SATA where others of its kind are: the guest has a driver for that. */
-static const char *bus_for_target(const struct hardware *hardware, const char *target)
-{
-	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
-	     at = dom_next(at, "disk")) {
-		const char *other = dom_of(at, "target", "dev"), *bus = dom_of(at, "target", "bus");
-
-		if (other && bus && strncmp(other, target, 2) == 0)
-			return bus;
-	}
-	return strncmp(target, "vd", 2) == 0 ? "virtio" : strncmp(target, "hd", 2) == 0 ? "ide"
-											: "scsi";
-}
-
 /* As in the VMs that the cluster makes: there is one I/O thread, and all virtio disks use it. */
 static bool disks_share_iothread(const struct hardware *hardware)
 {
@@ -426,7 +413,7 @@ static bool disks_share_iothread(const struct hardware *hardware)
 
 void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *disk)
 {
-	const char *bus = disk->bus ? disk->bus : bus_for_target(hardware, disk->target);
+	const char *bus = disk->bus ? disk->bus : choice_bus(hardware, disk->target);
 	bool block = disk->is_device || strncmp(disk->path, "/dev/", 5) == 0;
 	bool has_iothread = strcmp(bus, "virtio") == 0 && disks_share_iothread(hardware);
 	xmlNode *device = edit_insert_device(hardware, "disk"), *part;

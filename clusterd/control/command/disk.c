@@ -10,6 +10,7 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/template.h"
 #include "clusterd/core/volume/lvm_disks.h"
+#include "domain/device/choice.h"
 #include "domain/device/disk_limits.h"
 #include "messages/cluster.h"
 #include "messages/snapshot.h"
@@ -25,14 +26,10 @@ static const Wire__Disk *disk_by_target(const Wire__Essence *essence, const char
 	return NULL;
 }
 
-/* Also avoids targets that the running guest still has, but the definition does not. */
-static void choose_target(const struct hardware_change *changing, char ret[HARDWARE_TARGET_SIZE])
+/* The running guest may still have a target that the definition has lost. */
+static bool guest_has_target(const void *runs, const char *target)
 {
-	snprintf(ret, HARDWARE_TARGET_SIZE, "vda");
-	while ((domain_edit_find(changing->hardware, DISK, ret, NULL) ||
-		disk_by_target(changing->runs, ret)) &&
-	       domain_edit_next_target(ret))
-		;
+	return disk_by_target(runs, target);
 }
 
 /* Twice in one guest, a disk is written to by two as well. */
@@ -50,6 +47,7 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 		     struct edit_disk *ret)
 {
 	struct command_builder *builder = changing->builder;
+	const struct choice choice = { .is_taken = guest_has_target, .context = changing->runs };
 	int error = command_need_text(builder, "source", &ret->path);
 	bool thin = false;
 
@@ -65,7 +63,7 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 		ret->room = thin ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
 	ret->target = command_text(builder, "target");
 	if (!ret->target || !*ret->target) {
-		choose_target(changing, free_target);
+		choice_target(changing->hardware, &choice, free_target);
 		ret->target = free_target;
 	}
 	if (ret->path[0] != '/')

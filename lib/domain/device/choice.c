@@ -13,12 +13,17 @@ static bool choice_is_taken(const struct hardware *hardware, const struct choice
 	       (choice->is_taken && choice->is_taken(choice->context, name));
 }
 
+static bool choice_is_disk(const xmlNode *disk)
+{
+	return !dom_attr(disk, "device") || dom_attr_is(disk, "device", "disk");
+}
+
 /* A later virtio disk proves nothing: administrators add one to make Windows ask for its driver. */
 static bool choice_lacks_virtio(const xmlNode *devices, const struct choice *choice)
 {
 	const xmlNode *disk = dom_child(devices, "disk");
 
-	while (disk && dom_attr(disk, "device") && !dom_attr_is(disk, "device", "disk"))
+	while (disk && !choice_is_disk(disk))
 		disk = dom_next(disk, "disk");
 	return choice->lacks_virtio ||
 	       (text_list_has("sata,ide", dom_of(disk, "target", "bus") ?: "virtio") &&
@@ -46,4 +51,42 @@ void choice_mac(const struct hardware *hardware, const struct choice *choice, co
 	do
 		domain_mac(seed, position++, ret);
 	while (choice_is_taken(hardware, choice, WIRE__DOM_CHANGE__KIND__NIC, ret));
+}
+
+/* "sda" is on SATA where others of its kind are: the guest has a driver for that. */
+const char *choice_bus(const struct hardware *hardware, const char *target)
+{
+	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
+	     at = dom_next(at, "disk")) {
+		const char *other = dom_of(at, "target", "dev"), *bus = dom_of(at, "target", "bus");
+
+		if (other && bus && strncmp(other, target, 2) == 0)
+			return bus;
+	}
+	return strncmp(target, "vd", 2) == 0 ? "virtio" : strncmp(target, "hd", 2) == 0 ? "ide"
+											: "scsi";
+}
+
+/* Targets sort by their bus first, and vdz comes before vdaa. */
+static bool target_is_later(const char *one, const char *other)
+{
+	return (*one - *other ?: (int)strlen(one) - (int)strlen(other) ?: strcmp(one, other)) > 0;
+}
+
+void choice_target(const struct hardware *hardware, const struct choice *choice,
+		   char ret[HARDWARE_TARGET_SIZE])
+{
+	const xmlNode *at = choice->follows_disks ? dom_child(hardware->devices, "disk") : NULL;
+	const char *last = "";
+
+	for (; at; at = dom_next(at, "disk")) {
+		const char *its = dom_of(at, "target", "dev") ?: "";
+
+		if (choice_is_disk(at) && domain_edit_is_target(its) && target_is_later(its, last))
+			last = its;
+	}
+	text_copy(ret, HARDWARE_TARGET_SIZE, *last ? last : choice->lacks_virtio ? "sda" : "vda");
+	while (choice_is_taken(hardware, choice, WIRE__DOM_CHANGE__KIND__DISK, ret) &&
+	       domain_edit_next_target(ret))
+		continue;
 }

@@ -12,7 +12,7 @@
 /* What the definition does not tell. Zero is right for what is not known. */
 struct choice {
 	bool lacks_virtio;	/* the guest of a machine without disks has no virtio drivers */
-	bool is_windows;
+	bool follows_disks;	/* a new disk comes after the last one, on the same bus */
 	/* Tells whether a MAC address or a target is in use outside of the definition. */
 	bool (*is_taken)(const void *context, const char *name);
 	const void *context;
@@ -25,5 +25,15 @@ const char *choice_nic_model(const struct hardware *hardware, const struct choic
 /* Takes the first free address of domain_mac() from a position on. hardware may be NULL. */
 void choice_mac(const struct hardware *hardware, const struct choice *choice, const char *seed,
 		uint64_t position, char ret[DOMAIN_MAC_SIZE]);
+
+/*
+ * Takes the first free virtio target, unless the choice says otherwise: administrators add such a
+ * disk to make Windows load its driver. The result is taken only if the bus is full. hardware may
+ * be NULL without follows_disks.
+ */
+void choice_target(const struct hardware *hardware, const struct choice *choice,
+		   char ret[HARDWARE_TARGET_SIZE]);
+/* Returns the bus of a new disk with that target; it lasts as long as the definition. */
+const char *choice_bus(const struct hardware *hardware, const char *target);
 
 #endif

@@ -3,6 +3,7 @@
 #include "clusterd/control/command/command.h"
 #include "clusterd/core/state/feature.h"
 #include "domain/definition.h"
+#include "domain/device/choice.h"
 #include "messages/tuning.h"
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/said.h"
@@ -399,8 +400,37 @@ static void test_card_model(void)
 	}
 }
 
+/* The guide to imports has Windows load its virtio driver by the disk that the command adds. */
+static void test_disk_target(void)
+{
+	static const struct {
+		const char *definition, *by_command, *by_spec;
+	} cases[] = {
+		{ MACHINE("utc", ""), "vda", "vda" },
+		{ MACHINE("utc", DISK("vdc", "virtio") DISK("vda", "virtio")), "vdb", "vdd" },
+		{ MACHINE("utc", DISK("vdaa", "virtio") DISK("vdz", "virtio")), "vda", "vdab" },
+		{ MACHINE("utc", DISK("vda", "virtio") DISK("sdb", "sata")), "vdb", "vdb" },
+		{ MACHINE("localtime", DISK("sda", "sata")), "vda", "sdb" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		const char *xml = cases[i].definition;
+		struct scene scene = begin_with(WIRE__VM__PHASE__RUN, xml, NULL);
+		_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+		char why[DOMAIN_WHY_SIZE], target[HARDWARE_TARGET_SIZE];
+
+		CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-disk-add','name':'web1',"
+						     "'source':'/v/new','format':'raw'}"));
+		CU_ASSERT_STRING_EQUAL(scene.change->how->device, cases[i].by_command);
+		CU_ASSERT_FATAL(!domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)));
+		choice_target(hardware, &(struct choice){ .follows_disks = true }, target);
+		CU_ASSERT_STRING_EQUAL(target, cases[i].by_spec);
+		end(&scene);
+	}
+}
+
 UNIT_MAIN("clusterd/control/command_hardware", { "less and more", test_less_and_more },
 	  { "vcpus", test_vcpus }, { "off", test_off }, { "devices", test_devices },
 	  { "behind", test_behind }, { "level", test_level }, { "no card", test_no_card },
 	  { "card settings", test_card_settings }, { "refused", test_refused },
-	  { "card model", test_card_model })
+	  { "card model", test_card_model }, { "disk target", test_disk_target })
