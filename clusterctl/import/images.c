@@ -28,33 +28,19 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { MEMORY_MIB = 4096, VCPUS = 2, VCPUS_MAX = 4096 };
-
 /* ---- what is asked for ---- */
 
 static bool guest_read_size(const struct import *import, const struct import_told *told,
 			    struct vm_template *spec, struct ctl_error *ret_error)
 {
-	const char *memory = cli_value(import->call, "memory");
-	const char *vcpus = cli_value(import->call, "vcpus");
-	uint64_t n = told && told->described->vcpus ? told->described->vcpus : VCPUS;
-
-	spec->memory_mib = told && told->described->memory_mib ? told->described->memory_mib
-							       : MEMORY_MIB;
-	spec->cores = told && !vcpus ? told->described->cores : 0;
-	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib)) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--memory must be a size like 4G or 512M, not '%s'",
-					    memory);
-		return false;
+	if (told) {
+		spec->memory_mib = told->described->memory_mib;
+		spec->vcpus = told->described->vcpus;
+		spec->cores = cli_has(import->call, "vcpus") ? 0 : told->described->cores;
 	}
-	if (vcpus && text_parse_uint(vcpus, 1, VCPUS_MAX, &n) < 0) {
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--vcpus must be a positive number, not '%s'", vcpus);
+	if (!import_read_size(import, "vcpus", spec, ret_error))
 		return false;
-	}
-	spec->vcpus = (uint32_t)n;
-	arguments_warn_vcpus(import->nodes, n);
+	arguments_warn_vcpus(import->nodes, spec->vcpus);
 	return true;
 }
 

@@ -16,6 +16,7 @@
 #include "clusterctl/vm/vm_directory.h"
 #include "domain/definition.h"
 #include "domain/hardware.h"
+#include "domain/template.h"
 #include "process/clock.h"
 #include "wire/limits.h"
 #include "wire/message.h"
@@ -391,6 +392,29 @@ bool import_word(const struct import *import, const char *option, const char *on
 		return false;
 	}
 	*ret = value;
+	return true;
+}
+
+bool import_read_size(const struct import *import, const char *vcpus_option,
+		      struct vm_template *spec, struct ctl_error *ret_error)
+{
+	enum { VCPUS_MAX = 4096 };
+	const char *memory = cli_value(import->call, "memory");
+	const char *vcpus = cli_value(import->call, vcpus_option);
+	uint64_t n = spec->vcpus ?: FRESH_VCPUS;
+
+	spec->memory_mib = spec->memory_mib ?: FRESH_MEMORY_MIB;
+	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib)) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--memory must be a size like "
+					    "4G or 512M, not '%s'", memory);
+		return false;
+	}
+	if (vcpus && text_parse_uint(vcpus, 1, VCPUS_MAX, &n) < 0) {
+		*ret_error = ctl_error_make(EXIT_USAGE, "invalid", "--%s must be a positive "
+					    "number, not '%s'", vcpus_option, vcpus);
+		return false;
+	}
+	spec->vcpus = (uint32_t)n;
 	return true;
 }
 

@@ -16,6 +16,7 @@
 #include "clusterctl/vm/image_info.h"
 #include "domain/foreign_vm.h"
 #include "domain/import.h"
+#include "domain/template.h"
 
 /* The variables of its firmware and a seed of cloud-init come on top of the disks. */
 enum { IMPORT_DISKS_MAX = 64, IMPORT_COPIES_MAX = IMPORT_DISKS_MAX + 2 };
@@ -104,6 +105,9 @@ bool import_can_start(const struct import *import, const struct foreign *foreign
 /* The value of an option that has but two; *ret NULL if it is not given. */
 bool import_word(const struct import *import, const char *option, const char *one,
 		 const char *other, const char **ret, struct ctl_error *ret_error);
+/* Sets a new machine's size from --memory and that option; else what is 0 gets its default. */
+bool import_read_size(const struct import *import, const char *vcpus_option,
+		      struct vm_template *spec, struct ctl_error *ret_error);
 
 /* "Web Server (old)" as "Web-Server-old"; "" if nothing of it can stay. The caller frees it. */
 char *import_name_like(const char *elsewhere);

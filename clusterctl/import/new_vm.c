@@ -22,8 +22,6 @@
 #include "domain/template.h"
 #include "wire/limits.h"
 
-enum { MEMORY_MIB = 4096, CPUS = 2, CPUS_MAX = 4096 };
-
 struct new_vm {
 	struct import import; /* what the cluster has, and the definition */
 	struct new_disks disks;
@@ -60,27 +58,6 @@ bool new_vm_is_whole(const struct cli_call *call)
 	    (len > 4 && strcmp(word + len - 4, ".xml") == 0))
 		return false;
 	return machine_option(call) || stat(word, &st) < 0 || !S_ISREG(st.st_mode);
-}
-
-static bool new_vm_read_size(const struct cli_call *call, struct vm_template *spec,
-			     struct ctl_error *ret_error)
-{
-	const char *memory = cli_value(call, "memory"), *cpus = cli_value(call, "cpus");
-	uint64_t n = CPUS;
-
-	spec->memory_mib = MEMORY_MIB;
-	if (memory && (text_parse_mib(memory, &spec->memory_mib) < 0 || !spec->memory_mib))
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--memory must be a size like 4G or 512M, not '%s'",
-					    memory);
-	else if (cpus && text_parse_uint(cpus, 1, CPUS_MAX, &n) < 0)
-		*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
-					    "--cpus must be a positive number, not '%s'", cpus);
-	else {
-		spec->vcpus = (uint32_t)n;
-		return true;
-	}
-	return false;
 }
 
 static bool new_vm_read_disks(struct new_vm *new_vm, struct ctl_error *ret_error)
@@ -163,7 +140,7 @@ static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
 	const char *bus;
 
 	if (!import_word(&new_vm->import, "bus", "sata", "virtio", &bus, ret_error) ||
-	    !new_vm_read_size(new_vm->import.call, &spec, ret_error) ||
+	    !import_read_size(&new_vm->import, "cpus", &spec, ret_error) ||
 	    !find_cdrom(new_vm, &cdrom, ret_error) ||
 	    !choose_firmware(new_vm, &nvram, ret_error))
 		return NULL;

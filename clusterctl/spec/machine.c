@@ -15,8 +15,6 @@
 #include "domain/device/platform.h"
 #include "domain/template.h"
 
-enum { DEFAULT_MEMORY_MIB = 4096, DEFAULT_VCPUS = 2 };
-
 /* ---------------------------------------------------------------- a new machine */
 
 /* Returns the file for the variables of UEFI, or NULL for BIOS. */
@@ -46,8 +44,8 @@ char *spec_machine_make(struct spec_plan *plan, struct ctl_error *ret_error)
 	struct vm_template machine = {
 		.name = plan->import.name,
 		.kvm = import_has_kvm(&plan->import),
-		.memory_mib = (uint64_t)field_number(given, "memory_mib") ?: DEFAULT_MEMORY_MIB,
-		.vcpus = (uint32_t)field_number(given, "vcpus") ?: DEFAULT_VCPUS,
+		.memory_mib = (uint64_t)field_number(given, "memory_mib") ?: FRESH_MEMORY_MIB,
+		.vcpus = (uint32_t)field_number(given, "vcpus") ?: FRESH_VCPUS,
 		.virtio = true,
 	};
 	struct buf xml = { 0 };

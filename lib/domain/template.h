@@ -13,7 +13,7 @@
 
 #include "base/buf.h"
 
-enum { FRESH_DISKS_MAX = 64, FRESH_TARGET_SIZE = 8 };
+enum { FRESH_DISKS_MAX = 64, FRESH_TARGET_SIZE = 8, FRESH_MEMORY_MIB = 4096, FRESH_VCPUS = 2 };
 
 struct template_disk {
 	const char *path;
