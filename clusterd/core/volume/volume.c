@@ -289,7 +289,7 @@ bool volume_is_foreign(const struct state *state, const Wire__Volume *volume)
 /* Do the volume's nodes have locks there? */
 static bool has_locks(const struct volume_kind *kind)
 {
-	return kind && kind->cuts && !kind->has_disks;
+	return kind && kind->has_locks;
 }
 
 const Wire__Volume *volume_waits_for(const struct state *state, const Wire__Volume *volume)
