@@ -120,7 +120,7 @@ static bool ask_begin(struct apply *apply, Wire__Vm *vm, const Wire__BackupAsk *
 	const Wire__Volume *store = backup_store(apply->state, vm);
 	Wire__BackupJob *job;
 
-	if (!apply_vm_allows_first(apply, vm, VM_ASK_BACKUP))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_BACKUP, 0))
 		return false;
 	if (!store)
 		return REFUSED(NOT_READY, MSG_BACKUP_NO_STORE, vm->name);

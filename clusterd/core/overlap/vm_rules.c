@@ -145,9 +145,10 @@ bool apply_vm_allows(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask, u
 	return rows[ask](&asked).verdict != WORK_REFUSED;
 }
 
-bool apply_vm_allows_first(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask)
+bool apply_vm_allows_first(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask,
+			   uint32_t ignored)
 {
-	struct question asked = { vm_work_of(apply->state, vm), true, apply, vm };
+	struct question asked = { vm_work_of(apply->state, vm) & ~ignored, true, apply, vm };
 
 	return rows[ask](&asked).verdict != WORK_REFUSED;
 }

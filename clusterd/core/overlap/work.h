@@ -80,7 +80,8 @@ struct apply;
 bool apply_vm_allows(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask, uint32_t ignored);
 bool apply_cluster_allows(struct apply *apply, enum cluster_ask ask);
 /* These ask only the cells above the row's OWN_CHECKS; the whole row must follow those checks. */
-bool apply_vm_allows_first(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask);
+bool apply_vm_allows_first(struct apply *apply, const Wire__Vm *vm, enum vm_ask ask,
+			   uint32_t ignored);
 bool apply_cluster_allows_first(struct apply *apply, enum cluster_ask ask);
 
 /* The tables as data, for clients and the manual. */

@@ -52,7 +52,7 @@ static bool is_as_seen(struct apply *apply, const Wire__Vm *vm, const Wire__VmCh
 /* A running VM can be changed only if its owner can act and no other operation is under way. */
 static bool can_begin(struct apply *apply, const Wire__Vm *vm)
 {
-	if (!apply_vm_allows_first(apply, vm, VM_ASK_HOTPLUG) ||
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_HOTPLUG, 0) ||
 	    apply_guest_state_refuses(apply, vm))
 		return false;
 	if (vm->phase != WIRE__VM__PHASE__RUN || vm->wanted != WIRE__VM__WANTED__RUNNING ||

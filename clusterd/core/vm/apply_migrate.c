@@ -111,7 +111,7 @@ static bool may_move(struct apply *apply, const Wire__Vm *vm, uint32_t id, Wire_
 			     vm->name);
 		return false;
 	}
-	if (!apply_vm_allows_first(apply, vm, VM_ASK_MIGRATE) || !nodes_ok(apply, vm, id))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_MIGRATE, 0) || !nodes_ok(apply, vm, id))
 		return false;
 	if (vm->no_ha || !vm_allows_node(vm, id)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__DENIED,
@@ -454,7 +454,7 @@ void apply_vm_move(struct apply *apply)
 	if (!vm)
 		return;
 	if (!apply_arbiter_allows(apply, vm, move) ||
-	    !apply_vm_allows_first(apply, vm, VM_ASK_MIGRATE) ||
+	    !apply_vm_allows_first(apply, vm, VM_ASK_MIGRATE, 0) ||
 	    (move->with_disks && !may_take_disks(apply, vm, move)) ||
 	    !may_move(apply, vm, move->to, move->how, move->image) ||
 	    (move->plan && !may_plan(apply, vm))) {

@@ -93,7 +93,7 @@ static bool set_managed(struct apply *apply, Wire__Vm *vm, const char *value)
 
 	if (!yes_no(apply, "managed", value, &yes))
 		return false;
-	if (!apply_vm_allows_first(apply, vm, VM_ASK_UNMANAGE))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_UNMANAGE, 0))
 		return false;
 	vm->unmanaged = !yes;
 	return true;

@@ -43,6 +43,8 @@ bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 {
 	const Wire__Vm *before = state_vm_named(apply->state, vm->name);
 	bool was_template = before && before->is_template;
+	/* A template that somebody has started by hand still takes its settings. */
+	uint32_t images = WORK_BACKUP_SNAPSHOT | WORK_SNAPSHOT | WORK_MERGE | WORK_REVERTED;
 
 	if (!vm->is_template)
 		return !was_template || apply_template_unused(apply, vm);
@@ -54,7 +56,7 @@ bool apply_template_fits(struct apply *apply, const Wire__Vm *vm)
 			     vm->name, vm->name);
 	else
 		return (was_template || runs_nowhere(apply, vm)) &&
-		       apply_vm_allows(apply, vm, VM_ASK_COPY, 0);
+		       apply_vm_allows(apply, vm, VM_ASK_COPY, was_template ? ~images : 0);
 	return false;
 }
 

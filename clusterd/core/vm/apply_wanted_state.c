@@ -159,7 +159,7 @@ static void want_stopped(struct apply *apply, Wire__Vm *vm, const Wire__VmWant *
 
 static void want_paused(struct apply *apply, Wire__Vm *vm)
 {
-	if (!apply_vm_allows_first(apply, vm, VM_ASK_PAUSE))
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_PAUSE, 0))
 		return;
 	if (vm->phase != WIRE__VM__PHASE__RUN) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_PAUSE_NOT_RUNNING,
@@ -190,7 +190,8 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_ACTION_INVALID);
 		return;
 	}
-	if (!apply_vm_allows_first(apply, vm, VM_ASK_RESET))
+	/* A stop of the cluster refuses only an action that also wants the VM to run on. */
+	if (!apply_vm_allows_first(apply, vm, VM_ASK_RESET, WORK_HALT))
 		return;
 	if (vm->phase != WIRE__VM__PHASE__RUN) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__WRONG_STATE, MSG_VM_RESET_NOT_RUNNING,
@@ -209,7 +210,7 @@ static void want_action(struct apply *apply, Wire__Vm *vm, Wire__Vm__Action acti
 			     vm->name, vm->name);
 		return;
 	}
-	if (!apply_vm_allows(apply, vm, VM_ASK_RESET, 0))
+	if (!apply_vm_allows(apply, vm, VM_ASK_RESET, WORK_HALT))
 		return;
 	if (ends_pause && vm->wanted == WIRE__VM__WANTED__PAUSED)
 		vm->wanted = WIRE__VM__WANTED__RUNNING;

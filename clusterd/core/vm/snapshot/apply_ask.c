@@ -397,7 +397,7 @@ bool apply_snapshots_may_ask(struct apply *apply, const Wire__Vm *vm, enum vm_as
 {
 	if (vm->is_template)
 		return REFUSED(WRONG_STATE, MSG_SNAPSHOT_TEMPLATE, vm->name, vm->name);
-	if (!apply_vm_allows_first(apply, vm, ask))
+	if (!apply_vm_allows_first(apply, vm, ask, 0))
 		return false;
 	return digest == snapshots_digest(vm) ||
 	       REFUSED(STALE, MSG_VM_DEFINITION_STALE, vm->name);

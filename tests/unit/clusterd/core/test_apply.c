@@ -192,6 +192,23 @@ static void test_stray(void)
 	fixture_free(fixture);
 }
 
+/* The released versions refuse only an action that also wants the VM to run on. */
+static void test_reset_in_a_halt(void)
+{
+	struct fixture *fixture = fixture_new();
+	Wire__ClusterStop stop = WIRE__CLUSTER_STOP__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+
+	command.body_case = WIRE__COMMAND__BODY_CLUSTER_STOP;
+	command.cluster_stop = &stop;
+	CU_ASSERT_EQUAL(fixture_apply(fixture, 1, 101, &command), 0);
+	CU_ASSERT_EQUAL(fixture_want(fixture, WIRE__VM__WANTED__RUNNING, WIRE__VM__ACTION__RESET),
+			WRONG_STATE);
+	CU_ASSERT_EQUAL(fixture_want(fixture, WIRE__VM__WANTED__STOPPED, WIRE__VM__ACTION__RESET),
+			0);
+	fixture_free(fixture);
+}
+
 static void test_requests(void)
 {
 	struct fixture *fixture = fixture_new();
@@ -851,7 +868,9 @@ UNIT_MAIN("clusterd/core/apply", { "old_daemon", test_old_daemon },
 	  { "old_facts", test_old_facts },
 	  { "old_generation", test_old_generation }, { "held", test_held },
 	  { "stray", test_stray },
-	  { "requests", test_requests }, { "old_action", test_old_action },
+	  { "requests", test_requests },
+	  { "reset in a halt", test_reset_in_a_halt },
+	  { "old_action", test_old_action },
 	  { "unmanaged", test_unmanaged }, { "look", test_look }, { "accept", test_accept },
 	  { "source_is_away", test_source_is_away }, { "owner_is_away", test_owner_is_away },
 	  { "old_image", test_old_image }, { "paused_reset", test_paused_reset },

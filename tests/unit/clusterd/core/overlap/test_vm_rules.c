@@ -452,7 +452,8 @@ static bool refuses_alike(struct state *state, const Wire__Vm *vm, enum vm_ask a
 	was_allowed = guards[ask].allows(&old, vm);
 	is_allowed = (!guards[ask].starts || apply_vm_allows(&new, vm, VM_ASK_START, 0)) &&
 		     ((ask == VM_ASK_RESUME && vm->phase != PHASE(RUN)) ||
-		      (apply_vm_allows_first(&new, vm, ask) && apply_vm_allows(&new, vm, ask, 0)));
+		      (apply_vm_allows_first(&new, vm, ask, 0) &&
+		       apply_vm_allows(&new, vm, ask, 0)));
 	return was_allowed == is_allowed &&
 	       (is_allowed || (old.code == new.code && strcmp(old.text, new.text) == 0));
 }

@@ -120,6 +120,25 @@ static void test_never_starts(void)
 	world_free(world);
 }
 
+/* The released versions accept this, so a refusal would part the nodes' records. */
+static void test_settings_while_found_running(void)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, FEATURE_TEMPLATES);
+	world_add_vm(world, "gold", 512);
+	world_settle(world, 5000);
+	want(world, "gold", WIRE__VM__WANTED__STOPPED);
+	CU_ASSERT_STRING_EQUAL(world_set(world, "gold", "template", "yes"), "");
+	world_run_by_hand(world, 2, "gold", true);
+	for (int i = 0; i < 10000 && world_vm(world, "gold")->phase == WIRE__VM__PHASE__OFF; i++)
+		world_tick(world);
+	world_hang_libvirt(world, 2, true);
+	CU_ASSERT_STRING_EQUAL(world_set(world, "gold", "priority", "low"), "");
+	CU_ASSERT_NOT_EQUAL(world_vm(world, "gold")->phase, WIRE__VM__PHASE__OFF);
+	world_free(world);
+}
+
 static void test_source_changes(void)
 {
 	struct world *world = world_new(3);
@@ -207,5 +226,7 @@ static void test_linked(void)
 }
 
 UNIT_MAIN("clusterd/core/vm/template", { "level 1", test_level_1 },
-	  { "never starts", test_never_starts }, { "source changes", test_source_changes },
+	  { "never starts", test_never_starts },
+	  { "settings while found running", test_settings_while_found_running },
+	  { "source changes", test_source_changes },
 	  { "may run unseen", test_may_run_unseen }, { "linked", test_linked })
