@@ -105,13 +105,13 @@ static void print_headline(const json_t *rows)
 		printf("none would cost the quorum or prevent a failover\n");
 }
 
-static void print_summary(const json_t *rows)
+static void print_summary(const struct cli_call *call, const json_t *rows)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
 	_cleanup_(freep) char *lines = NULL;
 	char *rest, *line;
 
-	show_survival_summary(rows, &text);
+	show_survival_summary(rows, !strchr(cli_value(call, "ignore") ?: "", '/'), &text);
 	rest = lines = mem_strdup(buf_str(&text));
 	printf("\n");
 	/* A command is not wrapped, so that it can be copied. */
@@ -265,7 +265,7 @@ int cmd_survives(struct ctl *ctl, const struct cli_call *call)
 		printf("This assumes that %s is %s.\n", cli_word(call, 0),
 		       strcmp(cli_value(call, "while"), "off") ? "drained" : "switched off");
 	if (!cli_has(call, "show") || cli_has(call, "brief"))
-		print_summary(rows);
+		print_summary(call, rows);
 	if (cli_has(call, "brief")) {
 		printf("\nWithout --brief, a table and the limits of this forecast follow.\n");
 		return (int)level;

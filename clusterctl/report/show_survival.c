@@ -44,6 +44,7 @@ struct toll {
 	struct buf causes, remedies;
 	json_int_t lost, late, back_ms;
 	bool is_partial;
+	bool are_all; /* no single failure was left out of the rows */
 };
 
 static void raise_to(json_int_t *most, json_int_t value)
@@ -96,7 +97,7 @@ static void add_kind(struct toll *toll, const json_t *rows, size_t f, enum conse
 	if (n > NAMES_MAX)
 		buf_printf(&names, " and %zu more", n - NAMES_MAX);
 	buf_append_str(&toll->causes, toll->causes.len ? ", or if " : "If ");
-	if (n == all && n > 1)
+	if (toll->are_all && n == all && n > 1)
 		buf_printf(&toll->causes, "any %s %s", failures[f].subject, failures[f].verb);
 	else
 		buf_printf(&toll->causes, "a %s %s (%s)", failures[f].subject, failures[f].verb,
@@ -125,6 +126,7 @@ static void say_effect(const struct toll *toll, enum consequence consequence, st
 		break;
 	case DOWN:
 		say_vms(text, toll->lost, "stays down", "stay down");
+		buf_append_str(text, toll->late ? ", and others come back late" : "");
 		break;
 	case UNKNOWN:
 		buf_append_str(text, "the outcome is unknown");
@@ -152,10 +154,10 @@ static void say_effect(const struct toll *toll, enum consequence consequence, st
 	}
 }
 
-void show_survival_summary(const json_t *rows, struct buf *text)
+void show_survival_summary(const json_t *rows, bool are_all, struct buf *text)
 {
 	for (enum consequence consequence = 0; consequence < ALL; consequence++) {
-		struct toll toll = { 0 };
+		struct toll toll = { .are_all = are_all };
 
 		for (size_t f = 0; f < ARRAY_SIZE(failures); f++)
 			add_kind(&toll, rows, f, consequence);

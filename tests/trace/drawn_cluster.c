@@ -383,8 +383,10 @@ struct drawn_before drawn_look(struct drawn *drawn, const char *vm)
 	const struct state *state = core_state(newest_core(drawn));
 	size_t n = state_count(state, WIRE__TABLE__TABLE_OPERATION);
 	const Wire__Vm *record = state_vm_named(state, vm);
+	unsigned node = world_runs(drawn->world, vm);
 
-	return (struct drawn_before){ world_runs(drawn->world, vm), record->queued || record->to,
+	return (struct drawn_before){ node, record->queued || record->to,
+				      drawn->world->machines[node].device_is_dead,
 				      state_id_at(state, WIRE__TABLE__TABLE_OPERATION, n - 1) };
 }
 

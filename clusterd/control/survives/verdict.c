@@ -123,15 +123,17 @@ static void lose_all(struct survives_verdict *verdict, enum loss_cause cause, co
 }
 
 /* A node that is cut off keeps its VMs, unless it is powered off, ends them or loses their LUNs. */
-static bool outlasts_split(const struct survives_scene *scene, const struct failure *failure,
-			   const struct fate *fate)
+static bool outlasts_split(const struct state *state, const struct fate *fate)
 {
-	const struct view_source *source = &scene->source;
-	bool is_on_luns = volume_could_cut_off(source->state, fate->vm);
-	char why[JUDGE_WHY_SIZE];
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-	return !protect_is_proven(source, failure, fate->from, is_on_luns, why, sizeof(why)) &&
-	       !self_fence_has_lease(state_node(source->state, fate->from));
+		if (volume->wwid[0] && volume_has_disk_of(volume, fate->vm))
+			return false;
+	}
+	/* The others try any device, also one that has failed its test. */
+	return !node_device(state, fate->from) &&
+	       !self_fence_has_lease(state_node(state, fate->from));
 }
 
 static bool is_hit(const struct survives_scene *scene, const struct survives_verdict *verdict,
@@ -144,7 +146,7 @@ static bool is_hit(const struct survives_scene *scene, const struct survives_ver
 		return false;
 	if (node & verdict->failure.nodes)
 		return verdict->failure.kind != FAILURE_LINK ||
-		       !outlasts_split(scene, &verdict->failure, fate);
+		       !outlasts_split(scene->source.state, fate);
 	return !fate->vm->unmanaged &&
 	       (node & verdict->killing || vm_phase_moving((enum vm_phase)fate->vm->phase));
 }

@@ -25,7 +25,7 @@ static bool is_summed_up_as(const json_t *rows, const char *expected)
 {
 	_cleanup_(buf_free) struct buf text = { 0 };
 
-	show_survival_summary(rows, &text);
+	show_survival_summary(rows, true, &text);
 	if (strcmp(buf_str(&text), expected) == 0)
 		return true;
 	fputs(buf_str(&text), stderr);
@@ -85,5 +85,18 @@ static void test_other_consequences(void)
 		"any others come back.\n"));
 }
 
+static void test_nothing_is_hidden(void)
+{
+	_cleanup_(buf_free) struct buf text = { 0 };
+	json_auto_t *rows = json_array();
+
+	add(rows, "power/n1", "warning", 1, 0, "");
+	json_object_set_new(add(rows, "power/n2", "warning", 1, 1, ""), "late", json_integer(1));
+	show_survival_summary(rows, false, &text);
+	CU_ASSERT_STRING_EQUAL(buf_str(&text), "If a node loses power (power/n1, power/n2), 1 VM "
+					       "stays down, and others come back late.\n");
+}
+
 UNIT_MAIN("clusterctl/report/show_survival", { "the first cluster", test_first_cluster },
-	  { "other consequences", test_other_consequences })
+	  { "other consequences", test_other_consequences },
+	  { "nothing is hidden", test_nothing_is_hidden })

@@ -68,6 +68,9 @@ static const char *untruth(struct drawn *drawn, const json_t *row, const char *v
 	if (before->is_on_its_way && (!field_true(row, "goes_on") || drawn->without_volume ||
 				      drawn->without_uplink))
 		return NULL;
+	/* A device that has failed its test is still tried, and nobody knows whether it acts. */
+	if (before->has_dead_device && field_is(row, "kind", "link") && node == before->node)
+		return NULL;
 	return fate && is_well ? "runs, and was to stay down" : NULL;
 }
 
