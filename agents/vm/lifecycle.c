@@ -633,6 +633,16 @@ static void run_retry(struct request *request, struct libvirt_connection *link)
 	lifecycle_request_finish(request, link, &outcome);
 }
 
+/* Without the volume, only a guest that has run here can go on: it has its copy already. */
+static bool keeps_tpm(struct request *request, const char *xml, char *ret_why, size_t size)
+{
+	const char *uuid = request->guest->uuid;
+
+	return has_tpm_volume(request, xml, ret_why, size)
+		       ? tpm_keeper_before_resume(uuid, xml, ret_why, size) == 0
+		       : tpm_keeper_has_claim(uuid);
+}
+
 /* The guest may have come with the state of its TPM, which this node keeps from now on. */
 static void resume_with_tpm(virConnectPtr conn, struct request *request, struct outcome *ret)
 {
@@ -646,8 +656,7 @@ static void resume_with_tpm(virConnectPtr conn, struct request *request, struct 
 		xml = virDomainGetXMLDesc(domain, 0);
 	if (!xml && r != -ENOENT) {
 		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
-	} else if (xml && (!has_tpm_volume(request, xml, why, sizeof(why)) ||
-			   tpm_keeper_before_resume(uuid, xml, why, sizeof(why)) < 0)) {
+	} else if (xml && !keeps_tpm(request, xml, why, sizeof(why))) {
 		fprintf(stderr, "agent kind=vm not-resumed uuid=%s reason=\"%s\"\n", uuid, why);
 		outcome_set(ret, OUTCOME_FAILED, "%.600s", why);
 	} else {

@@ -47,6 +47,7 @@ struct keeper {
 	pthread_mutex_t lock; /* held while the volume is written */
 	char *copy;	      /* NULL: it has claimed none */
 	uint64_t needed_ms;   /* when it was last claimed, or its guest seen */
+	_Atomic pid_t pid;    /* of the QEMU for which it was claimed; 0: not known */
 };
 
 static pthread_mutex_t keepers_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -304,6 +305,8 @@ void tpm_keeper_after_start(const char *uuid, bool started)
 		unlink(lock);
 	}
 	keeper->is_new = false;
+	if (started && qemu_process_find(uuid, &pid) == 0)
+		keeper->pid = pid;
 	tpm_keeper_settle(uuid);
 }
 
@@ -312,6 +315,7 @@ int tpm_keeper_before_resume(const char *uuid, const char *xml, char *ret_why, s
 {
 	_cleanup_(freep) char *directory = tpm_directory_in(xml);
 	struct keeper *keeper;
+	pid_t pid;
 	int r;
 
 	if (!directory)
@@ -319,8 +323,18 @@ int tpm_keeper_before_resume(const char *uuid, const char *xml, char *ret_why, s
 	keeper = keeper_of(uuid, true);
 	pthread_mutex_lock(&keeper->lock);
 	r = keeper_claim(keeper, directory);
+	keeper->pid = r == 0 && qemu_process_find(uuid, &pid) == 0 ? pid : 0;
 	pthread_mutex_unlock(&keeper->lock);
 	return keeper_explain(r, directory, ret_why, why_size);
+}
+
+bool tpm_keeper_has_claim(const char *uuid)
+{
+	const struct keeper *keeper = keeper_of(uuid, false);
+	pid_t pid;
+
+	return keeper && keeper->has_thread && qemu_process_find(uuid, &pid) == 0 &&
+	       pid == keeper->pid;
 }
 
 static bool keeper_is_behind(const struct keeper *keeper)

@@ -24,6 +24,8 @@ int tpm_keeper_before_start(const char *uuid, const char *xml, bool ran_elsewher
 void tpm_keeper_after_start(const char *uuid, bool started);
 /* Before a guest goes on that may have brought its state along. */
 int tpm_keeper_before_resume(const char *uuid, const char *xml, char *ret_why, size_t why_size);
+/* Whether this node has claimed a copy for the guest's present QEMU. */
+bool tpm_keeper_has_claim(const char *uuid);
 
 /* Waits, for 5 s at most, until the last change is on the volume. */
 void tpm_keeper_settle(const char *uuid);
