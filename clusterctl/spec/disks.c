@@ -60,17 +60,21 @@ static bool disk_read_image(struct spec_plan *plan, const char *word, struct ima
 {
 	_cleanup_(freep) char *path = spec_find_image(plan, word, ret_error);
 	_cleanup_(buf_free) struct buf why = { 0 };
-	const struct file_wrapping *wrapping = path ? file_type_wrapping(path) : NULL;
+	const struct file_wrapping *wrapping;
+	bool is_raw;
 
 	if (!path)
 		return false;
+	/* The content of a raw disk is up to its guest, so it must not decide how it is read. */
+	is_raw = strcmp(strrchr(path, '.') ?: "", ".raw") == 0;
+	wrapping = is_raw ? NULL : file_type_wrapping(path);
 	/* A plan must know the size of the disk, and must not write a file to learn it. */
 	if (wrapping && wrapping->package)
 		return CTL_REFUSE(ret_error, "invalid", "the image %s cannot be used, because it "
 				  "is compressed with %s: store it with clusterctl image upload, "
 				  "which unpacks it", word, wrapping->name);
 	/* A guest may have written the header, so the image must not lead to other files. */
-	return (file_type_check_disk(path, &why) == 0 &&
+	return ((is_raw || file_type_check_disk(path, &why) == 0) &&
 		(wrapping ? image_read_alone(path, wrapping->name, ret, &why)
 			  : image_read(path, present_disk_format(path), ret, &why)) == 0) ||
 	       CTL_REFUSE(ret_error, "invalid", "the image %s cannot be used: %s", word,

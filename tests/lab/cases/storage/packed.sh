@@ -32,6 +32,17 @@ cp "$scratch/a.vhdx" "$shared/copied.img"
 done_ from
 same "$shared/made/vda.raw"
 
+note "a spec copies a raw disk as it is, whatever its guest has written"
+tar -C "$scratch" -cf "$scratch/guest.tar" plain.raw
+for file in a.vhdx a.raw.gz guest.tar; do
+	name=of-${file##*.}
+	cp "$scratch/$file" "$shared/guest.raw"
+	truncate -s 32M "$shared/guest.raw"
+	done_ apply '"power": "stopped", "memory_mib": 64, "firmware": "bios",
+		"disks": [{"volume": "shared", "format": "raw", "image": "shared:guest.raw"}]'
+	done_ cmp "$shared/$name/vda.raw" "$shared/guest.raw"
+done
+
 note "uploads"
 for file in a.raw.{gz,xz,zst,bz2} a.{vmdk,vhdx,vdi,vhd} a.vmdk.xz; do
 	done_ ctl image upload shared "$scratch/$file" --checksum "$(sha256sum <"$scratch/$file" | cut -d ' ' -f 1)"
