@@ -71,15 +71,21 @@ static bool read_told(struct import *import, const struct import_told *told,
 	bool is_q35 = !described->machine || strcmp(described->machine, "q35") == 0;
 
 	for (size_t i = 0; i < described->disks_n; i++) {
+		const struct import_files *disk = &told->disks[i];
 		const char *bus = described->disks[i].bus;
 		char target[FRESH_TARGET_SIZE];
+		bool ok = true;
 
 		if (!cli_has(import->call, "bus"))
 			spec->buses[i] = bus && strcmp(bus, "ide") == 0 && is_q35 ? "sata" : bus;
 		template_target(spec, i, target);
 		if (import->bring)
-			import_add_brought(import, target, told->disks[i].path);
-		else if (!import_add_part(import, target, &told->disks[i], format, ret_error))
+			import_add_brought(import, target, disk->path);
+		else if (described->disks[i].packed && !disk->size)
+			ok = import_add_unpacked(import, target, disk->path, format, ret_error);
+		else
+			ok = import_add_part(import, target, disk, format, ret_error);
+		if (!ok)
 			return false;
 	}
 	spec->disks_n = described->disks_n;
@@ -106,7 +112,7 @@ static bool read_images(struct import *import, struct vm_template *spec, const c
 			return false;
 		}
 		template_target(spec, n, target);
-		if (!import_add_copy(import, target, path, NULL, format, ret_error))
+		if (!import_add_unpacked(import, target, path, format, ret_error))
 			return false;
 	}
 	spec->disks_n = n;

@@ -533,14 +533,25 @@ bool import_add_copy(struct import *import, const char *what, const char *path, 
 		     const char *to, struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
+	int r;
+
+	if (!can_copy(import, what, ret_error))
+		return false;
+	r = image_read(path, from, &import->copies[import->copies_n].image, &why);
+	return note_copy(import, what, path, r, &why, to, ret_error);
+}
+
+bool import_add_unpacked(struct import *import, const char *what, const char *path, const char *to,
+			 struct ctl_error *ret_error)
+{
+	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(freep) char *unpacked = NULL;
 	int r;
 
-	/* A definition states the format, and its guest may have written any mark into the disk. */
 	if (!can_copy(import, what, ret_error) ||
-	    (!from && !import_unpack(import, what, path, &unpacked, ret_error)))
+	    !import_unpack(import, what, path, &unpacked, ret_error))
 		return false;
-	r = image_read(unpacked ?: path, from, &import->copies[import->copies_n].image, &why);
+	r = image_read(unpacked ?: path, NULL, &import->copies[import->copies_n].image, &why);
 	return note_copy(import, what, path, r, &why, to, ret_error);
 }
 

@@ -131,6 +131,12 @@ bool import_add_part(struct import *import, const char *what, const struct impor
  */
 bool import_add_copy(struct import *import, const char *what, const char *path, const char *from,
 		     const char *to, struct ctl_error *ret_error);
+/*
+ * The same for an image that may be compressed. A disk that a description names is not, unless the
+ * description says so: its guest may have written the mark of a compression.
+ */
+bool import_add_unpacked(struct import *import, const char *what, const char *path, const char *to,
+			 struct ctl_error *ret_error);
 /* The same for a disk that bring() makes as that file, which ends in .raw or .qcow2. */
 void import_add_brought(struct import *import, const char *what, const char *file);
 /* Forgets the last of them again. */

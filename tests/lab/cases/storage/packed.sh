@@ -121,3 +121,25 @@ refused 1 'it is an archive' import "$scratch/a.tar.xz" --name bad
 refused 1 'not in the same directory' import "$scratch/thin.qcow2.gz" --name bad
 has "a preview" '<name>shown' "$(import "$scratch/a.raw.gz" --name shown --print)"
 equal "what is left" "" "$(left)"
+
+note "a described disk is unpacked only if its description says that it is packed"
+cp "$scratch/a.raw.gz" "$scratch/vm-100-disk-0.raw"
+truncate -s 1M "$scratch/vm-100-disk-0.raw"
+printf '%s\n' 'name: guest' 'memory: 64' 'scsi0: local:100/vm-100-disk-0.raw,size=1M' >"$scratch/100.conf"
+refused 1 'it is compressed' import "$scratch/100.conf"
+cat >"$scratch/guest.xml" <<XML
+<domain type='qemu'><name>guest</name><memory unit='MiB'>64</memory><os><type>hvm</type></os><devices>
+<disk type='file'><source file='$scratch/vm-100-disk-0.raw'/><target dev='vda'/></disk></devices></domain>
+XML
+refused 1 'it is compressed' ctl vm import "$scratch/guest.xml" --copy-disks shared --yes --stopped
+cat >"$scratch/declared.ovf" <<XML
+<Envelope xmlns="http://schemas.dmtf.org/ovf/envelope/1" xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1">
+<References><File ovf:id="f" ovf:href="a.raw.gz" ovf:compression="gzip"/></References>
+<DiskSection><Disk ovf:diskId="d" ovf:fileRef="f"/></DiskSection>
+<VirtualSystem ovf:id="declared"><VirtualHardwareSection>
+<Item><ResourceType>17</ResourceType><HostResource>ovf:/disk/d</HostResource></Item>
+</VirtualHardwareSection></VirtualSystem></Envelope>
+XML
+refused 1 'is compressed.*list the disks' import "$scratch/declared.ovf"
+done_ import "$scratch/declared.ovf" "$scratch/a.raw.gz"
+same "$shared/declared/sda.raw"
