@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 enum { GRACE_MS = 5000 }; /* between SIGTERM and SIGKILL */
-enum { SILENCE_MS = 5 * 60 * 1000, LOOK_MS = 200 };
+enum { SILENCE_MS = 5 * 60 * 1000, LOOK_MS = 200, WATCH_MS = 20 };
 enum { LAST_WORDS_MAX = 4096, CAUSE_MAX = 300 }; /* of a tool that talks */
 
 /* ---- signals ---- */
@@ -122,9 +122,19 @@ int subprocess_run(struct subprocess *tool)
 		.context = tool->talks ? &last : tool->context,
 	};
 	struct run_result result;
-	int r = run_program(&run, NULL, 0, limits->time_ms ? limits->time_ms : RUN_FOREVER,
-			    &result);
+	struct running *running;
+	int r = run_start(&run, &running);
 
+	if (r < 0)
+		return r;
+	while (tool->may_go_on && !run_has_ended(running) && !subprocess_interrupted()) {
+		if (!tool->may_go_on(tool->context)) {
+			run_drop(running);
+			return -ECANCELED;
+		}
+		poll(NULL, 0, WATCH_MS);
+	}
+	r = run_finish(running, NULL, 0, limits->time_ms ?: RUN_FOREVER, &result);
 	if (r < 0)
 		return r;
 	buf_free(&tool->out);

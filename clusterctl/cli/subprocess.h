@@ -29,6 +29,8 @@ struct subprocess {
 	struct subprocess_limits limits;
 	/* Called with the program's stdout as it arrives; NULL: stdout is collected in out. */
 	void (*heard)(void *context, const char *text);
+	/* Called often while the program runs, whose output is not read meanwhile. NULL: none. */
+	bool (*may_go_on)(void *context);
 	void *context;
 	bool talks;          /* to people: all that it writes goes to our stderr */
 	struct buf out, err; /* the first TOOL_TEXT_MAX bytes each */
@@ -39,8 +41,8 @@ enum { TOOL_TEXT_MAX = 1024 * 1024 };
 
 /*
  * Runs the program to its end, with an empty stdin; only the owner can read its files. 0: success;
- * -ECHILD: it failed, and err may say why; -ETIMEDOUT; -EINTR: subprocess_interrupted(); else
- * -errno of starting it, -ENOENT: it is not installed.
+ * -ECHILD: it failed, and err may say why; -ETIMEDOUT; -EINTR: subprocess_interrupted();
+ * -ECANCELED: may_go_on() has ended it; else -errno of starting it, -ENOENT: it is not installed.
  */
 int subprocess_run(struct subprocess *tool);
 void subprocess_free(struct subprocess *tool);

@@ -109,22 +109,44 @@ static bool unpack_stream(const struct unpacking *unpacking, uint64_t packed,
 			    (int)strcspn(said, "\n"), said);
 }
 
+struct conversion {
+	const struct unpacking *unpacking;
+	uint64_t packed;
+	struct ctl_error *error;
+};
+
+/* An image can use one block many times, so only the output tells how much data it stands for. */
+static bool conversion_fits(void *context)
+{
+	const struct conversion *conversion = context;
+	const struct unpacking *unpacking = conversion->unpacking;
+	struct stat st;
+	uint64_t data = stat(unpacking->to, &st) < 0 ? 0 : (uint64_t)st.st_blocks * S_BLKSIZE;
+
+	return unpack_check_limit(unpacking, conversion->packed, data, 0, conversion->error) &&
+	       new_disk_leaves_room(unpacking->volume, unpacking->name, 0, conversion->error);
+}
+
 static bool unpack_disk(const struct unpacking *unpacking, uint64_t packed,
 			struct ctl_error *ret_error)
 {
-	_cleanup_(subprocess_free) struct subprocess tool = { 0 };
+	struct conversion conversion = { unpacking, packed, ret_error };
+	_cleanup_(subprocess_free) struct subprocess tool = { .may_go_on = conversion_fits,
+							      .context = &conversion };
 	_cleanup_(image_free) struct image image = { 0 };
 	_cleanup_(buf_free) struct buf why = { 0 };
 	_cleanup_(freep) char *said = NULL;
 	uint64_t data, full;
 	int r;
 
-	if (image_read_alone(unpacking->from, unpacking->wrapping->name, &image, &why) < 0 ||
-	    image_measure(&image, &data, &full, &why) < 0)
+	r = image_read_alone(unpacking->from, unpacking->wrapping->name, &image, &why);
+	if (r == 0 && !unpack_check_limit(unpacking, packed, 0, image.size, ret_error))
+		return false;
+	if (r < 0 || image_measure(&image, &data, &full, &why) < 0)
 		return NOT_UNPACKED("invalid", "it is a %s image, and %s. If it consists of "
 				    "several files, use clusterctl vm import",
 				    unpacking->wrapping->ending + 1, buf_str(&why));
-	if (!unpack_check_limit(unpacking, packed, data, 0, ret_error) ||
+	if (!unpack_check_limit(unpacking, packed, data, image.size, ret_error) ||
 	    !new_disk_leaves_room(unpacking->volume, unpacking->name, data, ret_error))
 		return false;
 	tool.directory = image.directory;
@@ -134,6 +156,8 @@ static bool unpack_disk(const struct unpacking *unpacking, uint64_t packed,
 	image_add_words(&image, &tool.words);
 	argv_add(&tool.words, unpacking->to);
 	r = subprocess_run(&tool);
+	if (r == -ECANCELED || (r == 0 && !conversion_fits(&conversion)))
+		return false;
 	said = r < 0 ? subprocess_why(&tool, r) : NULL;
 	return r == 0 || NOT_UNPACKED("failed", "%s", said);
 }

@@ -87,6 +87,13 @@ refuse 'keeps its data in' flat.vmdk
 head -c 16M /dev/zero | tr '\0' '\377' | zstd -q >"$scratch/full.zst"
 for _ in {1..80}; do cat "$scratch/full.zst"; done >"$scratch/bomb.zst"
 refuse 'exceeds the limit' bomb.zst
+qemu-img create -q -f vhdx "$scratch/long.vhdx" 3T
+refuse 'exceeds the limit' long.vhdx
+# All entries of the block table, which qemu-img puts at 2 MiB, get the only block.
+qemu-img create -q -f vhdx -o block_size=1M,block_state_zero=on "$scratch/bomb.vhdx" 3G
+qemu-io -c 'write -q -P 1 0 1M' "$scratch/bomb.vhdx"
+python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(2 << 20); f.write(f.read(8) * 3071)' "$scratch/bomb.vhdx"
+refuse 'exceeds the limit' bomb.vhdx
 refused 1 'apt install xz-utils' lab exec n1 env PATH=/nowhere "$LAB_BUILD/clusterctl/clusterctl" image upload shared \
 	"$scratch/a.raw.xz"
 equal "what is left" "" "$(left)"
@@ -94,6 +101,8 @@ mkdir "$scratch/small"
 lab exec n1 mount -t tmpfs -o size=4m none "$scratch/small"
 done_ ctl volume add small "dir:$scratch/small" --declared-shared
 refuse 'is too large' full.zst small
+lab exec n1 mount -o remount,size=1g "$scratch/small"
+refuse 'is too large' bomb.vhdx small
 equal "what is left" "" "$(lab exec n1 find "$scratch/small" -name '*bad*')"
 
 note "an upload is cancelled while it unpacks"
