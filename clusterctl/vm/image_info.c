@@ -8,6 +8,7 @@
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/image_complete.h"
 #include "clusterctl/vm/vhd.h"
+#include "file/file.h"
 #include "image/image_tool.h"
 #include "image/qemu_img.h"
 
@@ -30,6 +31,7 @@ enum {
 	MBR_ENTRY = 16,
 	MBR_ACTIVE = 0x80,
 	MBR_NTFS = 0x07,
+	VMDK_CAPACITY = 12, /* the offset of that field in the header */
 };
 
 struct subprocess_limits image_limits(uint64_t disk_bytes)
@@ -478,13 +480,33 @@ int image_read(const char *path, const char *format, struct image *ret, struct b
 	return image_read_checked(path, format, &(struct span){ 0 }, ret, why);
 }
 
+/* QEMU takes any other VMDK for a descriptor, and opens the files that this names. */
+static bool vmdk_holds_data(const char *path)
+{
+	_cleanup_(closep) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	uint8_t head[VMDK_CAPACITY + sizeof(uint64_t)];
+	uint64_t capacity;
+
+	if (fd < 0 || read(fd, head, sizeof(head)) != (ssize_t)sizeof(head))
+		return false;
+	memcpy(&capacity, head + VMDK_CAPACITY, sizeof(capacity));
+	return memcmp(head, "COWD", 4) == 0 || (memcmp(head, "KDMV", 4) == 0 && capacity);
+}
+
 int image_read_alone(const char *path, const char *format, struct image *ret, struct buf *why)
 {
-	int r = image_read(path, format, ret, why);
+	_cleanup_(freep) char *real = realpath(path, NULL);
 
-	if (r < 0 || (!ret->backing && !ret->parts_n))
-		return r;
-	image_free(ret);
+	if (!real)
+		return image_refuse(why, "%s", strerror(errno));
+	if (strcmp(format, "vmdk") != 0 || vmdk_holds_data(real)) {
+		/* A backing file is not looked at, because it could be such a descriptor. */
+		int r = read_one(real, format, &(struct span){ 0 }, ret, why);
+
+		if (r < 0 || (!ret->backing && !ret->parts_n))
+			return r;
+		image_free(ret);
+	}
 	return image_refuse(why, "it depends on another file: make a whole image of it with "
 			    "qemu-img convert");
 }

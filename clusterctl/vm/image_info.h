@@ -53,7 +53,7 @@ int image_judge(const char *json, size_t size, const char *path, struct image *r
  * with a sentence.
  */
 int image_read(const char *path, const char *format, struct image *ret, struct buf *why);
-/* Reads an image as image_read() does, but refuses it if it has a backing file or other parts. */
+/* Reads an image of a known format. One that names other files is refused before they are read. */
 int image_read_alone(const char *path, const char *format, struct image *ret, struct buf *why);
 
 /* The same of one that lies as it is in an archive: size bytes from an offset on. */

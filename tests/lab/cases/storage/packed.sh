@@ -83,7 +83,15 @@ qemu-img create -q -f vmdk -b "$scratch/a.vmdk" -F vmdk "$scratch/delta.vmdk"
 refuse 'only the changes to' delta.vmdk
 printf '# Disk DescriptorFile\nversion=1\nCID=1\nparentCID=ffffffff\ncreateType="monolithicFlat"\nRW 2048 FLAT "%s" 0\n' \
 	"$plain" >"$scratch/flat.vmdk"
-refuse 'keeps its data in' flat.vmdk
+refuse 'depends on another file' flat.vmdk
+# If qemu-img tried to open the extent, the error would say that it is missing.
+sed "s|$plain|$scratch/missing|" "$scratch/flat.vmdk" >"$scratch/names.vmdk"
+refuse 'depends on another file' names.vmdk
+# A header without a capacity stands for the descriptor in its sector 1.
+printf 'KDMV\1' >"$scratch/empty.vmdk"
+printf '\1' | dd of="$scratch/empty.vmdk" bs=1 seek=28 status=none
+dd if="$scratch/names.vmdk" of="$scratch/empty.vmdk" seek=1 conv=sync status=none
+refuse 'depends on another file' empty.vmdk
 head -c 16M /dev/zero | tr '\0' '\377' | zstd -q >"$scratch/full.zst"
 for _ in {1..80}; do cat "$scratch/full.zst"; done >"$scratch/bomb.zst"
 refuse 'exceeds the limit' bomb.zst
