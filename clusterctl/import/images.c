@@ -18,6 +18,7 @@
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/identity.h"
 #include "domain/definition.h"
+#include "domain/device/boot_order.h"
 #include "domain/foreign_vm.h"
 #include "domain/template.h"
 #include "image/qemu_img.h"
@@ -209,6 +210,24 @@ static bool guest_write_file(const char *path, const char *text, struct ctl_erro
 	return ok;
 }
 
+/* virt-v2v keeps the order of the disks, but gives them other targets and its own boot order. */
+static bool lead_boot_order(struct import *import, const char *target, struct ctl_error *ret_error)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(freep) char *order = mem_printf("%s,disk", target);
+	char why[DOMAIN_WHY_SIZE];
+	struct buf xml = { 0 };
+
+	if (domain_edit_read(import->xml, strlen(import->xml), &hardware, why, sizeof(why)) < 0 ||
+	    domain_boot_order_set(hardware, order, why, sizeof(why)) < 0)
+		return CTL_REFUSE(ret_error, "invalid", "cannot use the definition that %s "
+				  "created: %s", virt_v2v, why);
+	domain_edit_write(hardware, &xml);
+	free(import->xml);
+	import->xml = buf_steal_str(&xml);
+	return true;
+}
+
 /* The definition that it wrote knows which devices the guest has drivers for now. */
 static bool take_definition(struct import *import, const char *directory,
 			    struct ctl_error *ret_error)
@@ -221,6 +240,7 @@ static bool take_definition(struct import *import, const char *directory,
 	const struct vm_template *spec = &((struct guest *)import)->spec;
 	const struct import_target nowhere = { 0 };
 	char why[DOMAIN_WHY_SIZE] = "it cannot be read";
+	_cleanup_(freep) char *boot_target = NULL;
 	struct import_disk disk;
 	size_t at = 0;
 
@@ -241,7 +261,7 @@ static bool take_definition(struct import *import, const char *directory,
 		domain_import_set_vlan(foreign, spec->nics[i].mac, spec->nics[i].vlan);
 		domain_import_tune_nic(foreign, i, spec->nics[i].queues, spec->nics[i].mtu);
 	}
-	while (domain_import_stray_disk(foreign, &nowhere, &at, &disk)) {
+	for (size_t i = 0; domain_import_stray_disk(foreign, &nowhere, &at, &disk); i++) {
 		_cleanup_(freep) char *target = mem_strdup(disk.target);
 		_cleanup_(freep) char *format = mem_strdup(disk.format);
 		const char *slash = strrchr(disk.path, '/');
@@ -249,6 +269,8 @@ static bool take_definition(struct import *import, const char *directory,
 
 		domain_import_move_disk(foreign, target, place, format);
 		json_object_set_new(files, place, json_string(*format ? format : "raw"));
+		if (spec->boots_any && i == spec->boot_disk)
+			boot_target = steal_ptr(target);
 	}
 	if (domain_import_stray_nvram(foreign, &nowhere)) {
 		_cleanup_(freep) char *place = import_place(import, "nvram.raw");
@@ -264,6 +286,8 @@ static bool take_definition(struct import *import, const char *directory,
 	domain_import_write(foreign, &text);
 	free(import->xml);
 	import->xml = buf_steal_str(&text);
+	if (boot_target && !lead_boot_order(import, boot_target, ret_error))
+		return false;
 	discard_offer_to_copies(import->volume, import_directory(import), &import->xml);
 	/* The original is the program's own work, so there is nothing to compare it with. */
 	return admission_run(import, &(struct admission){ ADMISSION_IMPORT, "", .files = files },

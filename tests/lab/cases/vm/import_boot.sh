@@ -19,3 +19,23 @@ disks=('scsi0:0.fileName = "data.vmdk"' 'nvme0:0.fileName = "os.vmdk"' 'ide0:0.f
 equal "the order with a boot loader" "sdb sda sdc" "$(boot_order found "${disks[@]}")"
 equal "the order without one" "sda sdb" "$(boot_order unknown "${disks[0]}" "${disks[2]}")"
 equal "the order that the file names" sda "$(boot_order named "${disks[@]}" 'bios.hddOrder = "scsi0:0"')"
+
+note "the order survives virt-v2v, for which a script stands in"
+mkdir "$scratch/bin"
+cat >"$scratch/bin/virt-v2v" <<'SCRIPT'
+#!/bin/bash
+directory=$7 format=$9 name=${11} disks=
+for letter in a b c; do
+	qemu-img create -q -f "$format" "$directory/$name-sd$letter" 4M
+	disks+="<disk type='file' device='disk'><driver name='qemu' type='$format'/>
+		<source file='$directory/$name-sd$letter'/><target dev='vd$letter' bus='virtio'/></disk>"
+done
+echo "<domain type='kvm'><name>$name</name><memory unit='MiB'>64</memory><vcpu>1</vcpu>
+	<os><type arch='x86_64' machine='q35'>hvm</type></os><devices>$disks</devices></domain>" >"$directory/$name.xml"
+SCRIPT
+chmod +x "$scratch/bin/virt-v2v"
+ln -s /bin/false "$scratch/bin/nbdkit"
+ln -s /bin/false "$scratch/bin/nbdcopy"
+done_ lab exec n1 env PATH="$scratch/bin:$PATH" "$LAB_BUILD/clusterctl/clusterctl" vm import "$scratch/found.vmx" \
+	--name converted --volume shared --stopped
+equal "the order after virt-v2v" "vdb vda vdc" "$(ctl vm spec converted | field '" ".join(d["spec"]["boot"])')"
