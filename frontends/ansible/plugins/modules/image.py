@@ -2,6 +2,8 @@
 """Upload, fetch and delete an ISO or a disk image."""
 from __future__ import annotations
 
+from typing import BinaryIO
+
 from ..module_utils.cluster import Record, Refusal, size_of
 from ..module_utils.task import STATE, Task, run_module
 
@@ -39,8 +41,20 @@ OPTIONS = {
     "url": {"type": "str", "no_log": True},
     "checksum": {"type": "str"},
 }
-# The cluster unpacks files with these endings, so the stored size says nothing about them.
+# The cluster unpacks files with these endings, and stores them under another name.
 WRAPPED = (".gz", ".xz", ".zst", ".zstd", ".bz2", ".vmdk", ".vhd", ".vhdx", ".vdi", ".qed", ".qcow", ".hds")
+# The cluster knows such files by these first bytes (clusterctl/vm/file_type.c).
+MARKS = (b"\x1f\x8b", b"\xfd7zXZ\0", b"\x28\xb5\x2f\xfd", b"\x50\x2a\x4d\x18", b"BZh", b"KDMV", b"COWD", b"vhdxfile", b"QED\0",
+         b"QFI\xfb\0\0\0\1", b"WithoutFreeSpace", b"WithouFreSpacExt", b"conectix")
+
+
+def is_wrapped(file: BinaryIO) -> bool:
+    """The stored size says nothing about such a file. A VDI has its mark at byte 64, and a fixed VHD in its last sector."""
+    file.seek(max(size_of(file) - 512, 0))
+    tail = file.read(8)
+    file.seek(0)
+    head = file.read(68)
+    return head.startswith(MARKS) or head[64:] == b"\x7f\x10\xda\xbe" or tail == b"conectix"
 
 
 def find(task: Task) -> Record | None:
@@ -57,7 +71,7 @@ def upload(task: Task, image: Record | None) -> None:
     except OSError as error:
         raise Refusal("invalid", f"{src} cannot be read: {error.strerror}") from error
     with file:
-        if image and image["bytes"] != size_of(file) and not src.lower().endswith(WRAPPED):
+        if image and image["bytes"] != size_of(file) and not is_wrapped(file):
             raise Refusal("exists", f"{image['id']} has another size than {src}: remove it first, or choose another name")
         if image:
             return
@@ -68,6 +82,9 @@ def upload(task: Task, image: Record | None) -> None:
 
 
 def work(task: Task) -> Record:
+    if task.name.lower().endswith(WRAPPED):
+        raise Refusal("invalid", f"'{task.name}' is not a valid name for an image, because the cluster stores it unpacked: "
+                      "choose a name that ends in .iso, .qcow2, .img or .raw")
     params, image = task.params, find(task)
     if params["state"] == "absent":
         if image:
