@@ -149,8 +149,10 @@ void gate_upload_end(struct call *call)
 	close_pipe(upload);
 	run_finish(upload->child, "", 0, (uint64_t)wait_ms, &result);
 	if (result.timed_out)
-		call_fail(call, "unknown-outcome", "the upload did not finish within %d s after "
-			  "its last byte: check volume %s, and see /v1/images for the file",
+		call_fail(call, "unknown-outcome", "the upload was stopped, because the file was "
+			  "not stored and unpacked within %d s after its last byte: check volume "
+			  "%s, and see /v1/images for the file. Unpack a large file before you "
+			  "send it, or use clusterctl image upload",
 			  wait_ms / 1000, call->name);
 	else if (!result.exited)
 		call_fail(call, "unknown-outcome",

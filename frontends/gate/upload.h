@@ -9,7 +9,7 @@
 #include "frontends/gate/call.h"
 #include "process/run.h"
 
-/* Takes the child, which gets size bytes. It may stall for stall_ms, also after the last byte. */
+/* Takes the child, which gets size bytes. It has stall_ms for a stall, and again to finish. */
 void gate_upload_begin(struct call *call, struct running *child, uint64_t size, int stall_ms);
 /* Blocks until clusterctl has taken the part. After a failure, it drops the parts. */
 void gate_upload_feed(struct call *call, const char *part, size_t len);
