@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -151,6 +152,8 @@ static bool unpack_disk(const struct unpacking *unpacking, uint64_t packed,
 		return false;
 	tool.directory = image.directory;
 	tool.limits.memory_bytes = image_limits(image.size).memory_bytes;
+	/* Each thread of qemu-img would reserve 64 MiB of that address space for its own heap. */
+	setenv("MALLOC_ARENA_MAX", "1", true);
 	argv_add_all(&tool.words, "qemu-img", "convert", "-t", "writeback", "-O", unpacking->format,
 		     NULL);
 	image_add_words(&image, &tool.words);
