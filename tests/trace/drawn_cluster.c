@@ -318,9 +318,14 @@ static void strike(struct drawn *drawn, const char *failure, unsigned node)
 
 void drawn_cause(struct drawn *drawn, const char *failure)
 {
-	/* The volumes of this world carry no heartbeats, as if they were behind the same switch. */
-	if (strcmp(failure, "link/0") == 0)
+	/*
+	 * The volumes of this world renew no lease, as if they were behind the same switch. Two
+	 * nodes have none, and their row assumes that they still see each other write to the LUN.
+	 */
+	if (strcmp(failure, "link/0") == 0) {
+		world_pulse(drawn->world, drawn->nodes_n == 2 && !drawn->is_planned_off ? 3 : 0);
 		world_scatter(drawn->world);
+	}
 	for (unsigned node = 1; node <= drawn->nodes_n; node++)
 		if (world_has_power(drawn->world, node))
 			strike(drawn, failure, node);

@@ -122,18 +122,23 @@ static void lose_all(struct survives_verdict *verdict, enum loss_cause cause, co
 		lose_vm(&verdict->losses[i], cause, why);
 }
 
-/* A node that is cut off keeps its VMs, unless it is powered off, ends them or loses their LUNs. */
-static bool outlasts_split(const struct state *state, const struct fate *fate)
+static bool uses_lun(const struct state *state, const Wire__Vm *vm)
 {
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (volume->wwid[0] && volume_has_disk_of(volume, fate->vm))
-			return false;
+		if (volume->wwid[0] && volume_has_disk_of(volume, vm))
+			return true;
 	}
-	/* The others try any device, also one that has failed its test. */
-	return !node_device(state, fate->from) &&
-	       !self_fence_has_lease(state_node(state, fate->from));
+	return false;
+}
+
+/* A node that is cut off keeps its VMs, unless it is powered off, ends them or loses their LUNs. */
+static bool outlasts_split(const struct state *state, const struct fate *fate)
+{
+	/* The others try any device, also one that has failed its test. A migration may hang. */
+	return !node_device(state, fate->from) && fate->vm->phase == WIRE__VM__PHASE__RUN &&
+	       !self_fence_has_lease(state_node(state, fate->from)) && !uses_lun(state, fate->vm);
 }
 
 static bool is_hit(const struct survives_scene *scene, const struct survives_verdict *verdict,
@@ -185,13 +190,18 @@ static void judge_proofs(const struct survives_scene *scene, struct survives_ver
 {
 	const struct view_source *source = &scene->source;
 	char why[JUDGE_WHY_SIZE], unused[JUDGE_WHY_SIZE];
-	bool by_luns;
+	bool by_luns, is_half_lost = half_is_lost(source->state,
+						  source->standing.ring & ~verdict->failure.nodes);
 
 	/* The node's lease is a proof for all VMs but the unmanaged ones. */
 	for (size_t i = 0; i < verdict->n; i++)
 		if (verdict->fates[i].from == node && verdict->fates[i].vm->unmanaged)
 			verdict->losses[i].is_held |= !failure_has_proof(
 				source->state, &verdict->failure, verdict->fates[i].vm, node);
+	/* That guard also holds back the cut, without which the node keeps its locks on a LUN. */
+	for (size_t i = 0; is_half_lost && i < verdict->n; i++)
+		if (verdict->fates[i].from == node && uses_lun(source->state, verdict->fates[i].vm))
+			lose_vm(&verdict->losses[i], LOSS_PROOF, MSG_PROTECT_HALF);
 	if (protect_is_proven(source, &verdict->failure, node, false, why, sizeof(why)))
 		return;
 	by_luns = protect_is_proven(source, &verdict->failure, node, true, unused, sizeof(unused));
