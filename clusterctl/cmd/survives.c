@@ -112,7 +112,8 @@ static void print_summary(const struct cli_call *call, const json_t *rows)
 	char *rest, *line;
 
 	show_survival_summary(rows, !strchr(cli_value(call, "ignore") ?: "", '/'), &text);
-	rest = lines = mem_strdup(buf_str(&text));
+	lines = mem_strdup(buf_str(&text));
+	rest = lines;
 	printf("\n");
 	/* A command is not wrapped, so that it can be copied. */
 	while ((line = strsep(&rest, "\n")) && *line)

@@ -70,8 +70,11 @@ static void test_other_consequences(void)
 
 	add(rows, "node/n1", "ok", 1, 1, "");
 	json_object_set_new(add(rows, "node/n2", "warning", 0, 2, ""), "late", json_integer(1));
-	for (char n = '1'; n <= '5'; n++)
-		add(rows, (char[]){ 'p', 'o', 'w', 'e', 'r', '/', n, 0 }, "critical", 6, 0, "");
+	for (int n = 1; n <= 5; n++) {
+		_cleanup_(freep) char *failure = mem_printf("power/%d", n);
+
+		add(rows, failure, "critical", 6, 0, "");
+	}
 	add(rows, "power/6", "ok", 0, 0, "");
 	add(rows, "link/0", "warning", 0, 0, "");
 	CU_ASSERT(is_summed_up_as(

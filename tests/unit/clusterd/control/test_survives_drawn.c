@@ -78,7 +78,7 @@ static bool forecast_holds(struct drawn *drawn, const char *failure, bool tells)
 {
 	json_auto_t *rows = ask_rows(drawn, failure);
 	const json_t *row = json_array_get(rows, 0);
-	struct drawn_before before[DRAWN_VMS];
+	struct drawn_before before[DRAWN_VMS] = { 0 };
 	bool holds = true;
 
 	/* That drain does not end, and so the premise of the question does not come true. */
