@@ -167,7 +167,8 @@ await steps({
 
   async "a LUN is removed only by its name, and an upgrade warns"() {
     const cluster = { ...sample("status").cluster, feature_level: 1, feature_possible: 2 };
-    send([changed("volumes", 99, { name: "san", driver: "gfs2" }), changed("status", 1, { cluster })]);
+    const san = { name: "san", driver: "gfs2", is_directory: false, has_lun: true };
+    send([changed("volumes", 99, san), changed("status", 1, { cluster })]);
     await ui.go("vms");
     await ui.main.locator("button[title*='needs feature level 3']").waitFor();
     await ui.go("settings/commands");
