@@ -198,7 +198,7 @@ static void judge_proofs(const struct survives_scene *scene, struct survives_ver
 		if (verdict->fates[i].from == node && verdict->fates[i].vm->unmanaged)
 			verdict->losses[i].is_held |= !failure_has_proof(
 				source->state, &verdict->failure, verdict->fates[i].vm, node);
-	/* That guard also holds back the cut, without which the node keeps its locks on a LUN. */
+	/* The guard against mass fencing holds back the cut, so the node keeps its LUN locks. */
 	for (size_t i = 0; is_half_lost && i < verdict->n; i++)
 		if (verdict->fates[i].from == node && uses_lun(source->state, verdict->fates[i].vm))
 			lose_vm(&verdict->losses[i], LOSS_PROOF, MSG_PROTECT_HALF);

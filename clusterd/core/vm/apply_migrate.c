@@ -175,7 +175,7 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 	if (stops ? !overdue_stop_needs_save(apply->state, vm, apply->command->time_ms)
 		  : !halt || !halt->save)
 		return MSG_VM_SAVE_UNWANTED;
-	/* That work may have begun since this was proposed. */
+	/* Work on images, or a second copy, may have turned up since the save was proposed. */
 	if (against)
 		return against & WORK_SECOND_COPY ? MSG_VM_SAVE_SECOND_COPY : MSG_VM_STALE;
 	image = apply_image_name(apply, vm, given);

@@ -9,7 +9,7 @@
 #include "domain/definition.h"
 #include "domain/device/nic.h"
 
-/* What the definition does not tell. Zero is right for what is not known. */
+/* Facts that the definition lacks. A fact that is not known stays zero. */
 struct choice {
 	bool lacks_virtio;	/* the guest of a machine without disks has no virtio drivers */
 	bool follows_disks;	/* a new disk comes after the last one, on the same bus */

@@ -81,7 +81,7 @@ static bool forecast_holds(struct drawn *drawn, const char *failure, bool tells)
 	struct drawn_before before[DRAWN_VMS] = { 0 };
 	bool holds = true;
 
-	/* That drain does not end, and so the premise of the question does not come true. */
+	/* The planned drain has not emptied its node, so the forecast cannot be checked. */
 	if (!drawn_do_planned(drawn))
 		return true;
 	for (unsigned v = 0; v < drawn->vms_n; v++)
