@@ -98,6 +98,24 @@ static bool is_up(const char *root, const char *name)
 	return strtoul(net_word(root, name, "flags", flags), NULL, 16) & 1;
 }
 
+/* Whether the node has built on the interface, as with a VLAN interface for its own address. */
+static bool carries_node(const char *root, const char *name)
+{
+	_cleanup_(argv_free) struct argv uppers = { 0 };
+
+	net_uppers(root, name, &uppers);
+	for (size_t i = 0; i < uppers.count; i++)
+		if (!switch_plan_owns(root, uppers.items[i]))
+			return true;
+	return false;
+}
+
+static void leave_up(const char *card, struct buf *commands)
+{
+	buf_printf(commands, "link set dev %1$s nomaster\nlink set dev %1$s up group default\n",
+		   card);
+}
+
 /*
  * Lets go of the cards directly below an interface, except those in keep, which may be NULL. A card
  * that stayed up would take an IPv6 address from the network of the guests.
@@ -111,8 +129,12 @@ static void release_cards(const char *root, const char *upper, const struct argv
 	for (size_t i = 0; i < lowers.count; i++) {
 		const char *name = lowers.items[i];
 
-		if (switch_plan_owns(root, name) && net_kind(root, name) != NET_BOND &&
-		    !(keep && argv_has(keep, name)))
+		if (!switch_plan_owns(root, name) || net_kind(root, name) == NET_BOND ||
+		    (keep && argv_has(keep, name)))
+			continue;
+		if (carries_node(root, name))
+			leave_up(name, commands);
+		else
 			buf_printf(commands, "link set dev %1$s nomaster\n"
 					     "link set dev %1$s down mtu 1500 group default\n",
 				   name);
@@ -154,9 +176,20 @@ static void give_back(const char *bridge, Wire__NetCard *const *cards, size_t n,
 {
 	for (size_t i = 0; i < n; i++)
 		if (cards[i]->has_address && strcmp(cards[i]->bridge, bridge) == 0)
-			buf_printf(commands, "link set dev %1$s nomaster\n"
-					     "link set dev %1$s up group default\n",
-				   cards[i]->name);
+			leave_up(cards[i]->name, commands);
+}
+
+static const char *bond_mode(const Wire__SwitchBuild *build)
+{
+	return build->bond == WIRE__SWITCH_BUILD__BOND__LACP ? "802.3ad" : "active-backup";
+}
+
+static bool bond_fits(const char *root, const char *bond, const Wire__SwitchBuild *build)
+{
+	char present[NET_WORD_SIZE];
+
+	return build->n_uplinks > 1 &&
+	       strcmp(net_word(root, bond, "bonding/mode", present), bond_mode(build)) == 0;
 }
 
 /* True: the bond is a new one. */
@@ -164,21 +197,20 @@ static bool plan_bond(const char *root, const char *bond, const Wire__SwitchBuil
 		      const struct argv *cards, struct buf *commands)
 {
 	bool is_lacp = build->bond == WIRE__SWITCH_BUILD__BOND__LACP;
-	const char *mode = is_lacp ? "802.3ad" : "active-backup";
-	char present[NET_WORD_SIZE];
-	bool is_new = strcmp(net_word(root, bond, "bonding/mode", present), mode) != 0;
+	bool is_new = !bond_fits(root, bond, build);
 
 	if (is_new) {
 		remove_bond(root, bond, commands);
 		buf_printf(commands, "link add name %s group %d type bond mode %s miimon 100%s\n",
-			   bond, SWITCH_GROUP, mode,
+			   bond, SWITCH_GROUP, bond_mode(build),
 			   is_lacp ? " lacp_rate fast xmit_hash_policy layer3+4" : "");
 	}
 	/* A card gets the MTU of its bond, and is refused if it cannot take that. */
 	if (!is_new && net_number(root, bond, "mtu") > build->mtu)
 		buf_printf(commands, "link set dev %s mtu %" PRIu32 "\n", bond, build->mtu);
 	for (size_t i = 0; i < cards->count; i++)
-		if (is_new || !is_port_of(root, bond, cards->items[i]))
+		if ((is_new || !is_port_of(root, bond, cards->items[i])) &&
+		    !carries_node(root, cards->items[i]))
 			buf_printf(commands, "link set dev %1$s down group %2$d\n"
 					     "link set dev %1$s master %3$s\n",
 				   cards->items[i], SWITCH_GROUP, bond);
@@ -226,6 +258,10 @@ void switch_plan_build(const char *root, const Wire__SwitchOrder *order,
 			return;
 		}
 	}
+	if (!bond_fits(root, bond, order->build) && carries_node(root, bond)) {
+		buf_printf(&ret->problem, "the node has built an interface of its own on %s", bond);
+		return;
+	}
 	/* Without snooping, IPv6 works in guests even where no router sends multicast queries. */
 	if (net_kind(root, order->bridge) == NET_MISSING)
 		buf_printf(&ret->commands, "link add name %s group %d type bridge vlan_filtering 1 "
@@ -251,11 +287,16 @@ void switch_plan_vlans(const Wire__SwitchOrder *order, const char *uplink, struc
 			buf_printf(commands, "vlan add dev %s vid %zu\n", uplink, vlan);
 }
 
-void switch_plan_removal(const char *root, const char *bridge, struct buf *commands)
+void switch_plan_removal(const char *root, const char *bridge, Wire__NetCard *const *cards,
+			 size_t cards_n, struct buf *commands)
 {
 	_cleanup_(freep) char *bond = mem_printf("%s" UPLINK_BOND_ENDING, bridge);
 	_cleanup_(argv_free) struct argv ports = { 0 };
+	size_t before = commands->len;
 
+	give_back(bridge, cards, cards_n, commands);
+	if (commands->len > before || carries_node(root, bridge) || carries_node(root, bond))
+		return;
 	net_lowers(root, bridge, &ports);
 	for (size_t i = 0; i < ports.count; i++)
 		if (!switch_plan_owns(root, ports.items[i]))

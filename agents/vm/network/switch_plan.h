@@ -41,6 +41,7 @@ void switch_plan_build(const char *root, const Wire__SwitchOrder *order,
 /* The commands for bridge(8) that follow those of a plan, or a change of the order's trunk. */
 void switch_plan_vlans(const Wire__SwitchOrder *order, const char *uplink, struct buf *commands);
 /* Removes one of our bridges, and frees its cards. Nothing is planned while a guest is on it. */
-void switch_plan_removal(const char *root, const char *bridge, struct buf *commands);
+void switch_plan_removal(const char *root, const char *bridge, Wire__NetCard *const *cards,
+			 size_t cards_n, struct buf *commands);
 
 #endif

@@ -88,7 +88,7 @@ static bool list_cards(Wire__NodeFacts *facts)
 }
 
 /* True: something was changed. */
-static bool remove_leftovers(const Wire__Watch *watch)
+static bool remove_leftovers(const Wire__Watch *watch, const Wire__NodeFacts *facts)
 {
 	_cleanup_(argv_free) struct argv all = { 0 }, wanted = { 0 };
 	_cleanup_(buf_free) struct buf commands = { 0 };
@@ -100,7 +100,8 @@ static bool remove_leftovers(const Wire__Watch *watch)
 	for (size_t i = 0; i < all.count; i++)
 		if (!argv_has(&wanted, all.items[i]) && switch_plan_owns("", all.items[i]) &&
 		    net_kind("", all.items[i]) == NET_BRIDGE && text_valid_name(all.items[i], 15))
-			switch_plan_removal("", all.items[i], &commands);
+			switch_plan_removal("", all.items[i], facts->cards, facts->n_cards,
+					    &commands);
 	return commands.len && iproute_run("ip", &commands, why, sizeof(why));
 }
 
@@ -163,7 +164,7 @@ bool switches_build(Wire__NodeFacts *facts)
 	has_cards = list_cards(facts);
 	if (has_cards && watch) {
 		facts->switches = mem_new_array(Wire__SwitchState *, watch->n_switches);
-		if (remove_leftovers(watch))
+		if (remove_leftovers(watch, facts))
 			has_cards = list_cards(facts);
 		for (size_t i = 0; has_cards && i < watch->n_switches; i++)
 			if (watch->switches[i]->build && build_switch(watch->switches[i], facts))

@@ -205,12 +205,33 @@ static void test_removal(void)
 {
 	begin();
 	have_bond();
-	switch_plan_removal(root, "guests", &plan.commands);
+	switch_plan_removal(root, "guests", NULL, 0, &plan.commands);
 	CU_ASSERT(planned("eno2 down mtu 1500 group default") && planned("delete dev guests\n"));
 	switch_plan_free(&plan);
 	put("vnet0", "tun_flags", "");
 	stack("guests", "vnet0");
-	switch_plan_removal(root, "guests", &plan.commands);
+	switch_plan_removal(root, "guests", NULL, 0, &plan.commands);
+	CU_ASSERT_EQUAL(plan.commands.len, 0);
+	end();
+}
+
+static void test_what_carries_the_node_stays_up(void)
+{
+	begin();
+	have_bond();
+	stack("eno3.50", "eno3");
+	plan_for("eno2", "eno4", false, true);
+	CU_ASSERT(planned("eno3 nomaster") && planned("eno3 up") && !planned("eno3 down"));
+	plan_for("eno2", "eno3", true, true);
+	CU_ASSERT(planned("eno2 master guests-up") && !planned("eno3 down"));
+	switch_plan_free(&plan);
+	switch_plan_removal(root, "guests", NULL, 0, &plan.commands);
+	CU_ASSERT(planned("delete dev guests\n") && !planned("eno3 down"));
+
+	stack("guests-up.50", "guests-up");
+	plan_for("eno2", NULL, false, true);
+	CU_ASSERT(plan.problem.len && !plan.commands.len);
+	switch_plan_removal(root, "guests", NULL, 0, &plan.commands);
 	CU_ASSERT_EQUAL(plan.commands.len, 0);
 	end();
 }
@@ -220,4 +241,5 @@ UNIT_MAIN("agents/vm/switch_plan", { "after a boot", test_after_a_boot },
 	  { "cards of the node are never touched", test_cards_of_the_node_are_never_touched },
 	  { "changes", test_changes }, { "only the VLANs in use", test_only_vlans_in_use },
 	  { "a card with an address is given back", test_card_with_address_is_given_back },
+	  { "what carries the node's traffic stays up", test_what_carries_the_node_stays_up },
 	  { "the MTU falls first", test_mtu_falls_first }, { "removal", test_removal })
