@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/network/network.h"
+#include "clusterd/core/network/orders.h"
 #include "clusterd/core/network/rollout.h"
 #include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/record.h"
@@ -48,17 +49,21 @@ static void say_lost(const Wire__Switch *switch_, const Wire__Node *node, uint32
 		record_linef(ret_why, size, "%s", lost);
 }
 
-static enum outcome judge_proofs(const Wire__Switch *switch_, const Wire__Node *node,
-				 char *ret_why, size_t size)
+/* A VLAN may have gone out of use since the change began, and then no node probes it. */
+static enum outcome judge_proofs(const struct state *state, const Wire__Switch *switch_,
+				 const Wire__Node *node, char *ret_why, size_t size)
 {
 	const Wire__SwitchProof *proof = switch_proof(node, switch_->id);
 	bool is_fresh = proof && proof->stamp == switch_stamp(switch_, node);
 	enum outcome outcome = SUCCEEDED;
+	uint32_t probed[WIRE_VLANS_MAX];
+	size_t probed_n = switch_orders_vlans(state, switch_, probed);
 
 	for (size_t i = 0; outcome != FAILED && i < switch_->n_turn_vlans; i++) {
 		uint32_t vlan = switch_->turn_vlans[i];
 
-		if (is_fresh && record_has_node(proof->proven, proof->n_proven, vlan))
+		if (!record_has_node(probed, probed_n, vlan) ||
+		    (is_fresh && record_has_node(proof->proven, proof->n_proven, vlan)))
 			continue;
 		outcome = is_fresh && record_has_node(proof->broken, proof->n_broken, vlan)
 				  ? FAILED : AWAITED;
@@ -85,7 +90,7 @@ static enum outcome judge_turn(const struct core *core, const Wire__Switch *swit
 	record_linef(ret_why, size, MSG_SWITCH_NO_LINK);
 	if (switch_->turn_linked && !rollout_has_link(switch_, node))
 		return AWAITED;
-	return judge_proofs(switch_, node, ret_why, size);
+	return judge_proofs(core->state, switch_, node, ret_why, size);
 }
 
 static void watch_turn(struct core *core, const Wire__Switch *switch_, struct update *update)

@@ -224,7 +224,7 @@ static void test_full_mtu(void)
 	CU_ASSERT(orders[1]->full_mtu == 1500 && orders[2]->full_mtu == 1500);
 	set_mtus(world, 9000, 1500, 9000);
 	CU_ASSERT(orders[1]->full_mtu == 9000 && orders[2]->full_mtu == 1500);
-	/* That n1 and n2 exchange 1500 bytes does not tell whether n1 or n3 loses 9000. */
+	/* The 1500 bytes between n1 and n2 do not tell whether n1 or n3 loses 9000. */
 	hear(world, "sss", "111", "sss", 2 * VERDICT_MS);
 	CU_ASSERT(verdicts_are(world, "??? ppp ???"));
 	CU_ASSERT_EQUAL(world_events(world, 1, MSG_PROOF_SMALL), 0);
@@ -253,11 +253,28 @@ static void test_raised_mtu(void)
 	world_free(world);
 }
 
+static void test_vlan_that_is_no_longer_probed(void)
+{
+	struct world *world = begin_with_switch(true);
+
+	hearing[1] = "2?2";
+	change(world, true, false, "lan", "mtu", "9000");
+	hear(world, "2?2", "3?3", "1?1", 120000);
+	CU_ASSERT(*switch_named(state_of(world), "lan")->stopped);
+	change(world, false, false, "dmz", "proof", "no");
+	change(world, true, false, "lan", NULL, NULL);
+	pass(world, 120000);
+	CU_ASSERT_STRING_EQUAL(switch_named(state_of(world), "lan")->stopped, "");
+	CU_ASSERT_EQUAL(orders[3]->build->mtu, 9000);
+	world_free(world);
+}
+
 /* An agent reports a VLAN as untried after its full MTU has changed. */
 static void test_fresh_in_turn(void)
 {
 	struct world *world = begin_with_switch(true);
 
+	change(world, false, true, "plain", NULL, NULL);
 	hearing[1] = "2??";
 	change(world, true, false, "lan", "mtu", "9000");
 	pass(world, 2 * REPORT_MS);
@@ -588,5 +605,6 @@ UNIT_MAIN("clusterd/core/network/proof", { "orders", test_orders },
 	  { "failover", test_failover }, { "full mtu", test_full_mtu },
 	  { "raised mtu", test_raised_mtu }, { "fresh in turn", test_fresh_in_turn },
 	  { "missing card", test_missing_card }, { "late carrier", test_late_carrier },
+	  { "a VLAN that is no longer probed", test_vlan_that_is_no_longer_probed },
 	  { "balancer", test_balancer }, { "shutdown", test_shutdown },
 	  { "lesser harm", test_lesser_harm })
