@@ -435,6 +435,8 @@ void apply_node_add(struct apply *apply)
 	if (!add_links(apply, add, &node))
 		return;
 	put_new(apply, add, &node, old);
+	if (!replaced)
+		apply_switches_join(apply, (uint32_t)node.id);
 	record_texts(&node.n_ring_links, &node.ring_links, NULL, 0);
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node.id, MSG_NODE_ADDED,
 			 (unsigned)node.id, node.address, node.witness ? MSG_NODE_AS_WITNESS : "",

@@ -350,15 +350,15 @@ static void expect_nothing(Wire__Switch *switch_)
 /* A repeated command keeps what the first one has seen, which a failed turn may have lost since. */
 static void expect_as_before(struct apply *apply, struct draft *draft, const Wire__Switch *old)
 {
-	bool was_pending = false, is_pending = false;
+	bool was_pending = rollout_is_unfinished(apply->state, old), is_pending = false;
 
-	for (size_t i = 0; i < draft->nodes_n; i++) {
-		was_pending |= rollout_is_pending(
-			old, state_at(apply->state, WIRE__TABLE__TABLE_NODE, i));
+	for (size_t i = 0; i < draft->nodes_n; i++)
 		is_pending |= rollout_is_pending(old, draft->nodes[i]);
-	}
-	if (!was_pending || !is_pending)
+	if (!was_pending || !is_pending) {
 		expect_nothing(draft->switch_);
+		record_message((ProtobufCMessage **)&draft->switch_->former,
+			       is_pending ? &old->build->base : NULL);
+	}
 	for (size_t i = 0; is_pending && i < draft->nodes_n; i++)
 		expect_as_on(draft->switch_, old,
 			     state_at(apply->state, WIRE__TABLE__TABLE_NODE, i), false);
@@ -415,6 +415,24 @@ void apply_switch_set(struct apply *apply)
 		warn_of_costs(apply, &draft, old);
 		tell(apply, &draft, old);
 		draft_commit(apply, &draft, 0);
+	}
+}
+
+void apply_switches_join(struct apply *apply, uint32_t id)
+{
+	const Wire__Cluster *cluster = state_cluster(apply->state);
+
+	for (size_t i = 0; i < cluster->n_switches; i++) {
+		const Wire__Switch *switch_ = cluster->switches[i];
+		Wire__Node *node;
+
+		if (!switch_->former || !rollout_is_unfinished(apply->state, switch_) ||
+		    switch_build_stamp(switch_->former) == switch_build_stamp(switch_->build))
+			continue;
+		node = apply_edit_node(apply, id);
+		record_message((ProtobufCMessage **)&own_part(node, switch_->id)->former,
+			       &switch_->former->base);
+		commit_node(apply, node, 0);
 	}
 }
 

@@ -10,6 +10,14 @@ bool rollout_is_pending(const Wire__Switch *switch_, const Wire__Node *node)
 	return own && own->former && !node->witness;
 }
 
+bool rollout_is_unfinished(const struct state *state, const Wire__Switch *switch_)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++)
+		if (rollout_is_pending(switch_, state_at(state, WIRE__TABLE__TABLE_NODE, i)))
+			return true;
+	return false;
+}
+
 bool rollout_goes_on(const struct state *state, const Wire__Switch *switch_)
 {
 	for (size_t i = 0; !*switch_->stopped && i < state_count(state, WIRE__TABLE__TABLE_NODE);

@@ -170,7 +170,9 @@ bool apply_may_return(struct apply *apply, const Wire__Node *node);
 void apply_replace_retire(struct apply *apply, const Wire__Node *old);
 /* VMs, fence devices and volumes that name the old node name the new one. */
 void apply_replace_inherit(struct apply *apply, uint32_t from, uint32_t to);
-/* ../network/apply_switch.c: the new node has the uplinks of the old one. */
+/* ../network/apply_switch.c: a node that joins during a change of a switch waits for its turn. */
+void apply_switches_join(struct apply *apply, uint32_t id);
+/* The new node has the uplinks of the old one. */
 void apply_switches_inherit(struct apply *apply, uint32_t from, uint32_t to);
 
 /* apply_node.c: refuses what is no host name or IP address, and what another node than id has. */

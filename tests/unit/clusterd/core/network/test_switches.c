@@ -259,6 +259,40 @@ static void test_node_that_is_away(void)
 	end(world);
 }
 
+/* The uplink with which a node that joins now is to begin. */
+static const char *uplink_of_new(struct world *world, const char *name, const char *address)
+{
+	Wire__NodeAdd add = WIRE__NODE_ADD__INIT;
+	Wire__Command command = WIRE__COMMAND__INIT;
+
+	add.name = (char *)name;
+	add.address = (char *)address;
+	command.body_case = WIRE__COMMAND__BODY_NODE_ADD;
+	command.node_add = &add;
+	world_ask(world, 1, &command);
+	CU_ASSERT_EQUAL_FATAL(world_verdict(world)->code, 0);
+	return switch_build_now(switch_named(state_of(world), "guests"),
+				state_node_named(state_of(world), name)).uplinks[0];
+}
+
+static void test_node_that_joins(void)
+{
+	struct world *world = begin_with("guests");
+
+	CU_ASSERT_EQUAL(ask(world, WHAT(CHANGE), "guests", "uplinks=eno3", NULL), 0);
+	run_change(world, "eno3");
+	CU_ASSERT_STRING_EQUAL(uplink_of_new(world, "n4", "10.0.0.4"), "eno3");
+	end(world);
+
+	world = begin_with("guests");
+	CU_ASSERT_EQUAL(ask(world, WHAT(CHANGE), "guests", "uplinks=eno5", NULL), 0);
+	run_change(world, "eno5");
+	CU_ASSERT_EQUAL(ask(world, WHAT(CHANGE), "guests", "uplinks=eno4", NULL), 0);
+	run_change(world, "eno4");
+	CU_ASSERT_STRING_EQUAL(uplink_of_new(world, "n4", "10.0.0.4"), "eno2");
+	end(world);
+}
+
 static void test_used_switch_stays(void)
 {
 	struct world *world = begin_with("br0");
@@ -285,4 +319,5 @@ UNIT_MAIN("core/network/switches", { "bad input changes nothing", test_bad_input
 	  { "a wrong change stops", test_wrong_change_stops },
 	  { "a repeated change expects as much", test_repeat_expects_as_much },
 	  { "a node that is away", test_node_that_is_away },
+	  { "a node that joins gets no change that has stopped", test_node_that_joins },
 	  { "a switch that is used stays", test_used_switch_stays })
