@@ -193,6 +193,20 @@ static bool move_cards(struct ctl *ctl, const char *network, const json_t *vm, j
 	return true;
 }
 
+/* Whether the running guest has a card on the network that its definition has elsewhere. */
+static bool waits_for_restart(const json_t *vm, const char *network)
+{
+	const json_t *card;
+	size_t i;
+
+	json_array_foreach(vm_cards(vm, "live"), i, card)
+		if (field_is(card, "net", network) &&
+		    !field_is(field_find(vm_cards(vm, "essence"), "mac", field_text(card, "mac")),
+			      "net", network))
+			return true;
+	return false;
+}
+
 /* All VMs begin before the first is awaited, because the network is split until the last ends. */
 static bool move_vms(struct ctl *ctl, const char *network, struct ctl_error *ret_error)
 {
@@ -203,9 +217,13 @@ static bool move_vms(struct ctl *ctl, const char *network, struct ctl_error *ret
 
 	if (!ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
 		return false;
-	json_array_foreach(vms, i, item)
+	json_array_foreach(vms, i, item) {
+		if (waits_for_restart(item, network))
+			ctl_warn("a card of %s leaves the network at its next start, and does not "
+				 "follow it until then", field_text(item, "name"));
 		if (!move_cards(ctl, network, item, begun, ret_error))
 			return false;
+	}
 	json_object_foreach(begun, name, item)
 		if (ctl->wait && !await_move(ctl, name, json_integer_value(item), ret_error))
 			return false;
@@ -246,6 +264,8 @@ static bool plan_moves(struct ctl *ctl, const json_t *network, struct ctl_error 
 		if (moves ? !vm_is_on(vm, field_text(network, "name"))
 			  : !field_lists(json_object_get(network, "behind"), name))
 			continue;
+		if (!work && waits_for_restart(vm, field_text(network, "name")))
+			work = "a change of its cards waits for its restart";
 		if (work)
 			ctl_warn("The cards of %s would stay behind, because %s. The command would "
 				 "fail after it has changed the rest.", name, work);

@@ -226,6 +226,7 @@ static Wire__Nic *hardware_read_nic(const xmlNode *domain, const xmlNode *interf
 	ret->vlan = vlans_of_card(domain, mac);
 	net = nets_of_card(domain, mac);
 	wire_set(&ret->net, net ?: "");
+	ret->own_tag = dom_child(interface, "vlan") != NULL;
 	ret->queues = nic_tuning_queues(interface);
 	ret->mtu = nic_tuning_mtu(interface);
 	return ret;
@@ -371,6 +372,7 @@ static uint64_t essence_digest(const Wire__Essence *essence)
 	copy->vcpus_now = 0;
 	for (size_t i = 0; i < copy->n_nics; i++) {
 		copy->nics[i]->queues = copy->nics[i]->mtu = 0;
+		copy->nics[i]->own_tag = false;
 		wire_set(&copy->nics[i]->net, "");
 	}
 	pinned_cpus_set(copy, NULL, 0);

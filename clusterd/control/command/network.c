@@ -39,8 +39,7 @@ static bool definition_is_old(const struct command_builder *builder)
 }
 
 static const Wire__Network *network_meant(const struct command_builder *builder,
-					  const Wire__Vm *vm, const Wire__Nic *nic,
-					  const struct hardware *hardware)
+					  const Wire__Vm *vm, const Wire__Nic *nic)
 {
 	const struct state *state = builder->source->state;
 	const Wire__Nic *known = card_in(vm->essence, nic);
@@ -48,12 +47,13 @@ static const Wire__Network *network_meant(const struct command_builder *builder,
 
 	if (builder->network)
 		return builder->network;
-	if (domain_nic_has_own_tag(hardware, nic->mac))
+	if (nic->own_tag)
 		return NULL;
 	if (builder->placed && strcasecmp(builder->placed, nic->mac) == 0)
 		return network_of_card(state, nic);
+	/* A card on a bridge that is no switch may have been kept apart on purpose. */
 	if (definition_is_old(builder) && present && *present->net &&
-	    strcmp(nic->kind, "bridge") == 0)
+	    (*nic->net ? strcmp(nic->kind, "bridge") == 0 : switch_of_card(state, nic) != NULL))
 		known = present;
 	/* A card that is older than its network has the name only on record. */
 	return card_network(state, known && !*nic->net ? known : nic);
@@ -72,7 +72,7 @@ static int card_settle(struct command_builder *builder, const Wire__Vm *vm, cons
 		       struct hardware *hardware, struct buf *warning)
 {
 	const struct state *state = builder->source->state;
-	const Wire__Network *network = network_meant(builder, vm, nic, hardware);
+	const Wire__Network *network = network_meant(builder, vm, nic);
 	struct nic_settings wanted = { .net = network ? network->name : "" };
 	bool is_behind = network && network != network_of_card(state, nic);
 	bool moves = is_behind && !card_stays(builder, vm, nic);
@@ -85,6 +85,9 @@ static int card_settle(struct command_builder *builder, const Wire__Vm *vm, cons
 					: BRIDGE_UNKNOWN;
 	char why[DOMAIN_WHY_SIZE];
 
+	if (is_behind && builder->has_memory && network_of_card(state, nic))
+		return REFUSE(builder, "invalid", MSG_NETWORK_CARD_IN_OTHER, nic->mac,
+			      network->name, network_of_card(state, nic)->name);
 	if (kind == BRIDGE_OF_OVS && vlan)
 		return REFUSE(builder, "invalid", MSG_NETWORK_OVS_VLAN, vlan_text, bridge);
 	if (kind)

@@ -77,7 +77,7 @@ const Wire__Network *network_of_card(const struct state *state, const Wire__Nic 
 {
 	const Wire__Switch *switch_ = switch_of_card(state, nic);
 
-	return switch_ ? network_with_vlan(state, switch_->id, nic->vlan) : NULL;
+	return switch_ && !nic->own_tag ? network_with_vlan(state, switch_->id, nic->vlan) : NULL;
 }
 
 /* ---------------------------------------------------------------- on one node */

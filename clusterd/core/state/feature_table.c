@@ -231,6 +231,7 @@ static const struct feature_field fields[] = {
 	{ &wire__node_facts__descriptor, 703, FEATURE_NETWORKS },
 	{ &wire__net_address__descriptor, 700, FEATURE_NETWORKS },
 	{ &wire__nic__descriptor, 705, FEATURE_NETWORKS },
+	{ &wire__nic__descriptor, 706, FEATURE_NETWORKS },
 	{ &wire__command__descriptor, 700, FEATURE_NETWORKS },
 	{ &wire__command__descriptor, 701, FEATURE_NETWORKS },
 	{ &wire__command__descriptor, 702, FEATURE_NETWORKS },

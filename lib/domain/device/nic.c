@@ -341,11 +341,6 @@ int domain_nic_change(struct hardware *hardware, const char *mac,
 	return 0;
 }
 
-bool domain_nic_has_own_tag(const struct hardware *hardware, const char *mac)
-{
-	return dom_child(edit_find_device(hardware, NIC, mac), "vlan");
-}
-
 const char *domain_nic_tap(const struct hardware *hardware, const char *mac)
 {
 	return dom_of(edit_find_device(hardware, NIC, mac), "target", "dev");

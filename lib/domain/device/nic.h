@@ -52,8 +52,6 @@ bool domain_nic_read(const struct hardware *hardware, const char *mac, struct ni
 int domain_nic_change(struct hardware *hardware, const char *mac,
 		      const struct nic_settings *settings, char *ret_why, size_t why_size);
 
-/* Whether the card has libvirt's <vlan> element. Such a card is on no network of the cluster. */
-bool domain_nic_has_own_tag(const struct hardware *hardware, const char *mac);
 /* Its interface on the node, by a live definition; NULL: it has none. */
 const char *domain_nic_tap(const struct hardware *hardware, const char *mac);
 /* The VLANs of all cards, and the names of their networks (vlans.h). */

@@ -55,6 +55,11 @@ has "the running card" "source bridge='br7'" "$(live web1)"
 has "its name" "$mac=office/br7/0" "$(live web1)"
 equal "what is pending" false "$(vm_of web1 'd["pending_restart"]')"
 
+note "a card that leaves its network at the next start does not follow it"
+done_ ctl vm nic set web1 $mac net=dmz --next-start
+has "the plan" "web1 would stay behind.*waits for its restart" "$(ctl network set office switch=six --plan 2>&1)"
+done_ ctl vm nic set web1 $mac net=office --next-start
+
 note "a saved VM stays behind until the command is repeated"
 done_ ctl vm snapshot add web1 before --memory
 done_ ctl cluster stop --guests save --yes
@@ -71,6 +76,8 @@ equal "the warning" "" "$(unfinished)"
 done_ ctl network add next --switch seven
 
 note "a revert with memory restores the former card, which then follows"
+refused 1 "inside the network next.*--cold" ctl vm snapshot revert web1 before --stop --yes
+done_ ctl vm snapshot revert web1 before --stop --cold --plan
 done_ ctl network remove next
 has "the answer" "network set office" "$(ctl vm snapshot revert web1 before --stop --yes 2>&1)"
 has "the running card" "source bridge='br7'" "$(live web1)"
@@ -78,6 +85,18 @@ done_ ctl network set office
 has "the running card" "source bridge='br6'" "$(live web1)"
 done_ ctl vm snapshot remove web1 before
 done_ ctl network set office switch=seven
+
+note "a revert puts a card back on a bridge that is no switch"
+add_stopped apart --nic bridge=br8
+done_ ctl vm snapshot add apart isolated
+done_ ctl vm nic set apart net=office
+done_ ctl vm snapshot revert apart isolated --yes
+equal "the card" /br8/0 "$(cards apart)"
+
+note "a card with libvirt's own tag is on no network"
+echo "s|<source bridge=.br8./>|<source bridge='br7'/><vlan><tag id='9'/></vlan>|" >"$scratch/own.sed"
+done_ lab exec n1 env EDITOR="sed -i -f $scratch/own.sed" TMPDIR="$scratch" "$LAB_BUILD/clusterctl/clusterctl" vm edit apart
+equal "the card" /br7/0 "$(cards apart)"
 
 note "a spec, a clone and an old definition"
 done_ ctl network add next --switch six
