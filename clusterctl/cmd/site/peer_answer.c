@@ -169,13 +169,23 @@ static bool has_networks(const struct asked *asked, struct ctl_error *ret_error)
 					   "map %.64s to another bridge",
 					   field_text(net, "name"), home, field_text(net, "bridge"),
 					   home);
-		if (import_knows_nodes(&import) && !net &&
-		    !import_has_network(&import, kind, field_text(network, "name")))
+		if (!import_knows_nodes(&import) || net ||
+		    import_has_network(&import, kind, field_text(network, "name")))
+			continue;
+		if (*field_text(network, "net"))
 			return site_refuse(ret_error, "invalid",
-					   "the receiving site has no %s %.64s: add --bridge "
-					   "%.64s=BRIDGE to clusterctl replica add%s%s", kind,
+					   "the receiving site has neither a network %.64s nor a "
+					   "%s %.64s: add that network there with clusterctl "
+					   "network add, or add --bridge %.64s=BRIDGE to "
+					   "clusterctl replica add%s%s",
+					   field_text(network, "net"), kind,
 					   field_text(network, "name"), field_text(network, "here"),
 					   *bridges ? ", where BRIDGE is one of " : "", bridges);
+		return site_refuse(ret_error, "invalid",
+				   "the receiving site has no %s %.64s: add --bridge %.64s=BRIDGE "
+				   "to clusterctl replica add%s%s", kind,
+				   field_text(network, "name"), field_text(network, "here"),
+				   *bridges ? ", where BRIDGE is one of " : "", bridges);
 	}
 	return true;
 }
