@@ -1,10 +1,11 @@
 # shellcheck shell=bash disable=SC2154
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Ansible on n1, with the collection of these sources, and a gate on n2.
+# Ansible on n1, with the collection of these sources, and a gate on n2, or on the nodes of $ansible_gates.
 . "$lab_home/lib/gate.sh"
 
 need_programs ansible-playbook:ansible-core
-start_gates n2
+# shellcheck disable=SC2086 # a word for each node
+start_gates ${ansible_gates:-n2}
 home=$lab_dir/shared/gate
 mkdir -p "$home/collections/ansible_collections/clusterd" "$scratch/store"
 cp -r "$lab_home/../../frontends/ansible" "$home/collections/ansible_collections/clusterd/cluster"

@@ -261,6 +261,46 @@ class Access(ResourceTest):
         self.assertIn({"key": "login_timeout", "value": "9"}, self.expect(200, f"GET {path}")["params"])
 
 
+class BuiltSwitch(ResourceTest):
+    """The case has given all nodes the cards eno3 and eno4, and n3 also ens1 and ens2."""
+
+    BODY = {"name": "guests", "uplinks": ["eno3,eno4", "n3=ens1,ens2"], "bond": "lacp", "mtu": 9000}
+
+    def builds(self) -> list[tuple[str, str, int]]:
+        nodes = self.expect(200, "GET /v1/switches/guests", key="reader")["nodes"]
+        return [(",".join(node["build"]["uplinks"]), node["build"]["bond"], node["build"]["mtu"]) for node in nodes]
+
+    def test_mistakes(self) -> None:
+        for wrong in ({"uplinks": ["eth0"]}, {"uplinks": ["eno9"]}, {"uplinks": []}, {"bond": "both"}, {"mtu": 100}):
+            self.expect(422, "POST /v1/switches", {**self.BODY, **wrong})
+        self.assertEqual(self.names("/v1/switches"), [])
+
+    def test_changes(self) -> None:
+        self.expect(200, "POST /v1/switches?plan=1", self.BODY)
+        self.assertEqual(self.names("/v1/switches"), [])
+        path = self.create("/v1/switches", self.BODY)
+        self.expect(409, "POST /v1/switches", self.BODY)
+        change = {"settings": {"uplinks": "eno4", "bond": "active-backup", "mtu": 4000}}
+        self.expect(403, f"PATCH {path}", change, key="operator")
+        self.expect(200, f"PATCH {path}?plan=1", change)
+        self.assertEqual(self.builds(), [("eno3,eno4", "lacp", 9000)] * 2 + [("ens1,ens2", "lacp", 9000)])
+        self.expect(200, f"PATCH {path}", change)
+        self.assertEqual(self.builds(), [("eno4", "active-backup", 4000)] * 2 + [("ens1,ens2", "active-backup", 4000)])
+        self.expect(200, f"PATCH {path}", {"settings": {"uplinks": "n3="}})
+        self.assertEqual(self.builds(), [("eno4", "active-backup", 4000)] * 3)
+        self.delete(path)
+
+    def test_a_node_fails(self) -> None:
+        fault = Path("/run/lab/ip.fails")
+        fault.touch()
+        self.addCleanup(fault.unlink)
+        self.assertIn("on n1", self.expect(409, "POST /v1/switches", self.BODY)["text"])
+        node = self.expect(200, "GET /v1/switches/guests")["nodes"][0]
+        self.assertEqual(node["state"], "failed")
+        self.assertIn("Unknown device type", node["problem"])
+        self.delete("/v1/switches/guests")
+
+
 class DeadNode(ResourceTest):
     """The case has switched n3 off."""
 
