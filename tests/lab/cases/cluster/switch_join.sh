@@ -15,13 +15,13 @@ aggregates() { [[ $(lab exec "$1" cat /sys/class/net/guests-up/bonding/ad_num_po
 # and passes the frames on by a spare card.
 plug_partner() { # NODE
 	# shellcheck disable=SC2016 # the inner shell expands it
-	done_ lab exec "$1" sh -ec 'ip link add group type bond mode 802.3ad miimon 100 lacp_rate fast
+	done_ lab exec "$1" sh -ec 'ip link add lags type bond mode 802.3ad miimon 100 lacp_rate fast
 		for n in 1 2; do
 			ip link add lag$n type veth peer name port$n
-			ip link set port$n master group
+			ip link set port$n master lags
 		done
 		ip link add fabric up type bridge mcast_snooping 0
-		for port in group eth2; do ip link set $port master fabric up; done'
+		for port in lags eth2; do ip link set $port master fabric up; done'
 }
 
 plug_partner n1
