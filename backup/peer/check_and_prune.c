@@ -46,14 +46,14 @@ static uint32_t within_limits(uint32_t keep)
 }
 
 /*
- * Damaged points take no place from good ones, nor partial points from complete ones. Points of
- * others, and pinned ones, are not counted.
+ * Damaged points take no place from good ones, partial points none from complete ones, and those
+ * made by hand none from the rest. Points of others, and pinned ones, are not counted.
  */
 static void choose(const struct peer_visit *visit, const struct backup_catalogue *catalogue,
 		   const char *vm_path, uint32_t keep, struct backup_candidate *candidates)
 {
 	_cleanup_(argv_free) struct argv held = { 0 };
-	uint32_t keep_complete = keep;
+	uint32_t keep_complete = keep, keep_regular = keep;
 
 	backup_holds_read(vm_path, &held);
 	for (size_t i = catalogue->n; i-- > 0;) {
@@ -61,14 +61,16 @@ static void choose(const struct peer_visit *visit, const struct backup_catalogue
 		bool is_theirs = strcmp(point->from, visit->partner->key) == 0 &&
 				 !backup_pin_read(point).is_pinned;
 		bool is_complete = !backup_point_is_partial(point);
-		bool has_place = is_complete ? keep_complete : keep;
+		bool is_regular = is_complete && !point->by_hand;
+		bool has_place = is_regular ? keep_regular : is_complete ? keep_complete : keep;
 
 		candidates[i].local_s = point->at_ms / 1000;
 		candidates[i].bytes = backup_point_bytes(point);
 		candidates[i].is_kept = !is_theirs || has_place;
 		if (is_theirs && has_place && backup_point_seems_good(point)) {
 			keep -= keep > 0;
-			keep_complete -= is_complete;
+			keep_complete -= is_complete && keep_complete;
+			keep_regular -= is_regular;
 		}
 		for (size_t k = 0; k < held.count; k++)
 			candidates[i].is_kept |= strcmp(held.items[k], point->name) == 0;

@@ -51,6 +51,10 @@ static bool choose(const struct backup_catalogue *catalogue, const struct expiry
 			replaced_ms = point->arrived_ms;
 	}
 	backup_keep_firsts(&expiry->retention, candidates, catalogue->n);
+	/* A backup by hand, which a VM's owner may ask for, takes no scheduled one's period. */
+	for (size_t i = 0; i < catalogue->n; i++)
+		candidates[i].is_good &= !catalogue->points[i]->by_hand;
+	backup_keep_firsts(&expiry->retention, candidates, catalogue->n);
 	for (size_t i = 0; i < catalogue->n; i++)
 		any_goes |= !candidates[i].is_kept;
 	return any_goes;
