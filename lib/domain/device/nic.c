@@ -98,6 +98,9 @@ static int nic_take_source(struct nic_settings *settings, const char *kind, cons
 	if (!*value)
 		return edit_refuse(ret_why, why_size, "%s needs a name, such as %s", kind,
 				   *kind == 'b' ? "br0" : "default");
+	if (strchr(value, ',') && strchr(value, '='))
+		return edit_refuse(ret_why, why_size, "'%.60s' is no name of a %s: separate the "
+				   "settings of a card with blanks", value, kind);
 	settings->kind = kind;
 	settings->source = value;
 	return 0;
