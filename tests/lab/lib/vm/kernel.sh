@@ -13,7 +13,7 @@ array_modules=(virtio_pci virtio_net virtio_blk crc32c_generic target_core_mod t
 machine_modules=("${boot_modules[@]}" virtio_net kvm-amd
 	configfs iscsi_tcp sd_mod sg scsi_dh_alua dm-multipath dm-round-robin dm-queue-length dm-service-time
 	dlm gfs2 nfsv4 softdog i6300esb sch_netem
-	tun bridge bonding 8021q sch_htb sch_sfq sch_ingress cls_u32 cls_fw act_police
+	tun veth bridge bonding 8021q sch_htb sch_sfq sch_ingress cls_u32 cls_fw act_police
 	"${array_modules[@]}")
 # Another list is another directory: machines that run look for modules where theirs are.
 machine_kernel=$cache/machine-$(printf '%s' "${machine_modules[*]}" | sha1sum | head -c 8)
