@@ -97,6 +97,7 @@ include agents/local.mk
 include clusterctl/local.mk
 include backup/vault/local.mk
 include agents/keys/local.mk
+include agents/names/local.mk
 include agents/notify/local.mk
 include frontends/metrics/local.mk
 include frontends/screen/local.mk

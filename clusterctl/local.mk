@@ -20,6 +20,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/cluster_rekey.h \
 	%D%/cmd/fence_agents.c \
 	%D%/cmd/image_add.c \
+	%D%/cmd/access.c \
 	%D%/cmd/key.c \
 	%D%/cmd/load_history.c \
 	%D%/cmd/maintain.c \
@@ -563,6 +564,7 @@ unit_tests += \
 	tests/unit/clusterctl/cmd/test_plan \
 	tests/unit/clusterctl/cmd/test_vm_snapshot \
 	tests/unit/clusterctl/join/test_server \
+	tests/unit/clusterctl/test_rights \
 	tests/unit/clusterctl/test_run \
 	tests/unit/clusterctl/client/test_secret_input \
 	tests/unit/clusterctl/join/test_setup \

@@ -16,6 +16,12 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/cluster_query.c \
 	%D%/cluster_query.h \
 	%D%/control/access.c \
+	%D%/control/access_need.c \
+	%D%/control/access_need.h \
+	%D%/control/client_grants.c \
+	%D%/control/viewers.c \
+	%D%/control/directory.c \
+	%D%/control/directory.h \
 	%D%/control/access.h \
 	%D%/control/client_rights.c \
 	%D%/control/client_verbs.c \

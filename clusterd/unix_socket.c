@@ -17,9 +17,10 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "base/mem.h"
 #include "base/text.h"
 
-enum { BACKLOG = 128, GROUPS_MAX = 1024 };
+enum { BACKLOG = 128 };
 
 static void close_file(FILE **file)
 {
@@ -42,6 +43,17 @@ long unix_socket_group(const char *name)
 	return LOCAL_GROUP_NONE;
 }
 
+long unix_socket_user(const char *name)
+{
+	_cleanup_(close_file) FILE *file = fopen("/etc/passwd", "re");
+	const struct passwd *user;
+
+	while (file && (user = fgetpwent(file)))
+		if (strcmp(user->pw_name, name) == 0)
+			return (long)user->pw_uid;
+	return LOCAL_GROUP_NONE;
+}
+
 static void name_user(struct unix_peer *peer)
 {
 	_cleanup_(close_file) FILE *file = fopen("/etc/passwd", "re");
@@ -52,6 +64,7 @@ static void name_user(struct unix_peer *peer)
 		if (user->pw_uid == peer->uid) {
 			snprintf(peer->name, sizeof(peer->name), "%.24s(%u)", user->pw_name,
 				 peer->uid);
+			peer->is_local = true;
 			return;
 		}
 }
@@ -112,30 +125,31 @@ int unix_socket_listen(const char *path, mode_t mode, long group, int *ret_fd)
 	return 0;
 }
 
-static bool in_group(int fd, gid_t own, long group)
+gid_t *unix_socket_peer_groups(int fd, size_t *ret_n)
 {
-	gid_t groups[GROUPS_MAX];
-	socklen_t size = sizeof(groups);
+	struct ucred credentials;
+	socklen_t size = 0, own_size = sizeof(credentials);
+	gid_t *groups;
 
-	if (group == LOCAL_GROUP_NONE)
-		return false;
-	if (own == (gid_t)group)
-		return true;
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) < 0)
-		return false;
-	for (size_t i = 0; i < size / sizeof(*groups); i++)
+	/* The first call only tells the size: a directory's user may be in thousands of groups. */
+	getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &size);
+	groups = mem_new_array(gid_t, size / sizeof(gid_t) + 1);
+	*ret_n = getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &size) < 0
+			 ? 0 : size / sizeof(gid_t);
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &own_size) == 0)
+		groups[(*ret_n)++] = credentials.gid;
+	return groups;
+}
+
+static bool in_group(int fd, long group)
+{
+	size_t n = 0;
+	_cleanup_(freep) gid_t *groups = unix_socket_peer_groups(fd, &n);
+
+	for (size_t i = 0; group != LOCAL_GROUP_NONE && i < n; i++)
 		if (groups[i] == (gid_t)group)
 			return true;
 	return false;
-}
-
-bool unix_socket_peer_is_in(int fd, const char *group)
-{
-	struct ucred credentials;
-	socklen_t size = sizeof(credentials);
-
-	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &size) == 0 &&
-	       in_group(fd, credentials.gid, unix_socket_group(group));
 }
 
 static void add_entry(struct buf *acl, uint16_t tag, uint16_t rights, long id)
@@ -146,29 +160,38 @@ static void add_entry(struct buf *acl, uint16_t tag, uint16_t rights, long id)
 	buf_append(acl, &entry, sizeof(entry));
 }
 
-int unix_socket_admit(const char *path, const char *const *groups)
+static void add_guests(struct buf *acl, const struct unix_guest *guests, size_t n, bool of_groups)
+{
+	for (size_t i = 0; i < n; i++)
+		if (guests[i].is_group == of_groups && guests[i].id != LOCAL_GROUP_NONE)
+			add_entry(acl, of_groups ? ACL_GROUP : ACL_USER, ACL_READ | ACL_WRITE,
+				  guests[i].id);
+}
+
+int unix_socket_admit(const char *path, const struct unix_guest *guests, size_t n)
 {
 	const struct posix_acl_xattr_header header = { htole32(POSIX_ACL_XATTR_VERSION) };
 	_cleanup_(buf_free) struct buf acl = { 0 };
-	size_t plain;
+	bool has_guest = false;
 	struct stat st;
 
 	if (stat(path, &st) < 0)
 		return -errno;
+	for (size_t i = 0; i < n; i++)
+		has_guest |= guests[i].id != LOCAL_GROUP_NONE;
 	buf_append(&acl, &header, sizeof(header));
 	add_entry(&acl, ACL_USER_OBJ, ACL_READ | ACL_WRITE, ACL_UNDEFINED_ID);
-	add_entry(&acl, ACL_GROUP_OBJ, st.st_mode >> 3 & 7, ACL_UNDEFINED_ID);
-	for (plain = acl.len; *groups; groups++) {
-		long id = unix_socket_group(*groups);
-
-		if (id != LOCAL_GROUP_NONE)
-			add_entry(&acl, ACL_GROUP, ACL_READ | ACL_WRITE, id);
-	}
-	if (acl.len == plain)
-		return 0;
-	add_entry(&acl, ACL_MASK, ACL_READ | ACL_WRITE, ACL_UNDEFINED_ID);
+	add_guests(&acl, guests, n, false);
+	/* Once there is a mask, the mode has its rights in place of those of the socket's group. */
+	add_entry(&acl, ACL_GROUP_OBJ, st.st_gid == getegid() ? 0 : ACL_READ | ACL_WRITE,
+		  ACL_UNDEFINED_ID);
+	add_guests(&acl, guests, n, true);
+	if (has_guest)
+		add_entry(&acl, ACL_MASK, ACL_READ | ACL_WRITE, ACL_UNDEFINED_ID);
 	add_entry(&acl, ACL_OTHER, 0, ACL_UNDEFINED_ID);
-	return setxattr(path, "system.posix_acl_access", acl.data, acl.len, 0) < 0 ? -errno : 0;
+	if (setxattr(path, "system.posix_acl_access", acl.data, acl.len, 0) == 0 || !has_guest)
+		return 0;
+	return -errno;
 }
 
 int unix_socket_accept(int listener, long group, struct unix_peer *ret_peer, int *ret_fd)
@@ -184,7 +207,7 @@ int unix_socket_accept(int listener, long group, struct unix_peer *ret_peer, int
 		return -EAGAIN;
 	}
 	*ret_peer = (struct unix_peer){ .uid = credentials.uid };
-	ret_peer->trusted = credentials.uid == 0 || in_group(fd, credentials.gid, group);
+	ret_peer->trusted = credentials.uid == 0 || in_group(fd, group);
 	name_user(ret_peer);
 	*ret_fd = fd;
 	return 0;

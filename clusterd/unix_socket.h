@@ -15,11 +15,14 @@ enum { LOCAL_GROUP_NONE = -1 };
 struct unix_peer {
 	uid_t uid;
 	bool trusted;		/* root, or in the group */
-	char name[70];		/* "root(0)"; after a login also "key ci" */
+	bool is_local;		/* /etc/passwd has the user */
+	char name[120];		/* "root(0)"; after a login also "key ci" */
 };
 
 /* The id of a group in /etc/group, LOCAL_GROUP_NONE if there is none. Never asks a server. */
 long unix_socket_group(const char *name);
+/* The same for a user in /etc/passwd. */
+long unix_socket_user(const char *name);
 
 /*
  * Listens at path, after removing a socket that a daemon before left there. group: the socket's
@@ -30,9 +33,15 @@ int unix_socket_listen(const char *path, mode_t mode, long group, int *ret_fd);
 /* Accepts one connection, non-blocking. -EAGAIN: there is none. */
 int unix_socket_accept(int listener, long group, struct unix_peer *ret_peer, int *ret_fd);
 
-/* Whether the other end of a connection is in that group of /etc/group. */
-bool unix_socket_peer_is_in(int fd, const char *group);
-/* Lets those of these groups that exist connect to a socket that is closed to others. NULL ends. */
-int unix_socket_admit(const char *path, const char *const *groups);
+/* All groups of the other end of a connection, for free(). */
+gid_t *unix_socket_peer_groups(int fd, size_t *ret_n);
+
+struct unix_guest {
+	bool is_group;
+	long id;		/* LOCAL_GROUP_NONE: it is skipped */
+};
+
+/* Lets these users and groups, and no earlier guests, connect to a socket that is closed. */
+int unix_socket_admit(const char *path, const struct unix_guest *guests, size_t n);
 
 #endif

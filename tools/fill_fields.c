@@ -32,7 +32,7 @@ static const struct view_table *const records[] = {
 	&view_answer,       &view_cpu,   &view_reach,    &view_progress, &view_peer,
 	&view_site_vm,      &view_key,   &view_channel,  &view_status_watched, &view_node_watched,
 	&view_vm_watched,   &view_volume_watched, &view_balance, &view_survival, &view_network,
-	&view_switch,
+	&view_switch,       &view_grant,
 };
 
 /* Records, and the parts of them that are written already. */

@@ -21,6 +21,7 @@ enum { TABLES_MAX = 256, WORD_SIZE = 40, BYTES_PER_LINE = 20 };
 static const struct view_table *tables[TABLES_MAX + 1] = {
 	&view_status_table, &view_node, &view_vm, &view_volume, &view_fence, &view_operation,
 	&view_event, &view_incident, &view_setting, &view_progress, &view_key, &view_channel,
+	&view_grant,
 	&view_survival, &view_status_watched, &view_node_watched, &view_vm_watched,
 	&view_volume_watched, &view_balance, &view_peer, &view_reach, &view_network,
 	&view_switch,

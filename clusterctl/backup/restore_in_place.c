@@ -109,6 +109,13 @@ static bool find_vm(struct in_place *place, struct ctl_error *ret_error)
 	struct restore *restore = place->restore;
 	struct import *import = &restore->import;
 
+	if (*import->ctl->owner_of &&
+	    strcmp(import->ctl->owner_of, restore->found.point->uuid) != 0) {
+		*ret_error = ctl_error_make(EXIT_DENIED, "denied", "%s is a backup of another VM "
+					    "that had this name: ask an administrator",
+					    restore->found.point->name);
+		return false;
+	}
 	import->name = identity_of_uuid(import->vms, restore->found.point->uuid);
 	if (import->name)
 		return ask_resting_vm(import->ctl, import->name, &place->vm, ret_error);
@@ -292,6 +299,13 @@ static bool replace_disk(struct in_place *place, struct foreign *foreign, struct
 		return false;
 	target = file->copy.what;
 	disk = present_disk(place, target);
+	if (!disk && *place->restore->import.ctl->owner_of) {
+		*ret_error = ctl_error_make(EXIT_DENIED, "denied", "the restore point has the disk "
+					    "%s, which the VM no longer has, and only an "
+					    "administrator may add it again: choose the other "
+					    "disks with --disk", file->in_point);
+		return false;
+	}
 	if (field_true(disk, "cdrom") || field_true(disk, "shareable")) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 					    "%s is now %s: restore that disk with --to FILE, and "

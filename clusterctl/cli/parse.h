@@ -108,6 +108,9 @@ struct cli_command {
 	const char *words; /* "vm migrate" */
 	enum role role;	     /* the lowest that may run it by a relay; not given: administrator */
 	enum role plan_role; /* the same with --plan, if that is lower */
+	enum vm_right right; /* allows it in place of that role, for the VM in its first word */
+	/* Root runs a command of VM_RIGHT_KEEP for an owner, and only with these options: "a,b". */
+	const char *owner_options;
 	bool reads_as_root;  /* it only lists, but from files that belong to root */
 	struct cli_arg args[CLI_ARGS];
 	struct cli_option options[CLI_OPTIONS];

@@ -42,6 +42,7 @@ struct ctl {
 	bool repeated;         /* the last question was asked again: its first answer got lost */
 	bool silent;           /* an answer is on stdout already */
 	bool was_refused;      /* ctl_fail() has told of an error */
+	char owner_of[37];     /* root runs it for an owner of the VM with this UUID; or "" */
 	bool has_many;         /* the command works on several VMs in turn */
 	uint64_t absent_ms;    /* since when the daemon refuses connections; 0: it does not */
 	struct client *client; /* NULL until the first question */

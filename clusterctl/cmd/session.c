@@ -55,6 +55,19 @@ static int serve_run(struct ctl *ctl, const char *user)
 	return field_true(order, "streams") ? serve_upload(order) : answer(remote_run(order, true));
 }
 
+/* An owner can send any order. Its command asks the daemon whether it may run (relay/remote.h). */
+static int serve_owner(struct ctl *ctl, const char *user, const char *uuid)
+{
+	json_auto_t *order = stream_read_short_line(STDIN_FILENO, ORDER_MS, READER_ORDER_MAX);
+	const struct cli_command *command = remote_command(&ctl_cli, order);
+
+	if (!command || command->right != VM_RIGHT_KEEP)
+		return answer(stream_error("denied", "an owner cannot have that run as root"));
+	remote_prepare(ctl->socket, json_pack("{s:s,s:s}", "for", user, "owner_of", uuid));
+	umask(022);
+	return answer(remote_run(order, true));
+}
+
 /* Any reader can send the order, so it must be a list, and gets only a reader's rights. */
 static int serve_read(struct ctl *ctl, const char *user)
 {
@@ -146,6 +159,8 @@ int cmd_session(struct ctl *ctl, const struct cli_call *call)
 		return serve_run(ctl, cli_word(call, 1));
 	if (strcmp(kind, "read") == 0)
 		return serve_read(ctl, cli_word(call, 1));
+	if (strcmp(kind, "own") == 0)
+		return serve_owner(ctl, cli_word(call, 1), name);
 	alarm(OPEN_S);
 	conf_of_node(&conf, why);
 	if (!vm_location_find(ctl, name, conf.libvirt_uri, &place, &error))

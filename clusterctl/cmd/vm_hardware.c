@@ -9,6 +9,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/content/listing.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/discard.h"
@@ -549,12 +550,28 @@ static int cd_send(struct ctl *ctl, const struct cli_call *call, const char *ver
 	return hardware_send_change(ctl, call, request);
 }
 
+/* An owner must neither put another file before the guest, nor learn whether it exists. */
+static bool cd_is_allowed(struct ctl *ctl, const char *path, struct ctl_error *ret_error)
+{
+	json_auto_t *volumes = NULL;
+
+	if (!*ctl->owner_of)
+		return true;
+	if (!ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error))
+		return false;
+	if (content_is_listed_iso(volumes, path))
+		return true;
+	*ret_error = ctl_error_make(EXIT_DENIED, "denied", "permission denied: an owner may insert "
+				    "only an ISO that clusterctl image list shows");
+	return false;
+}
+
 int cmd_vm_cd_insert(struct ctl *ctl, const struct cli_call *call)
 {
 	struct ctl_error error = { 0 };
 	_cleanup_(freep) char *path = disk_resolve_path(ctl, cli_word(call, 1), &error);
 
-	if (!path || !cd_image_is_fit(ctl, path, &error))
+	if (!path || !cd_is_allowed(ctl, path, &error) || !cd_image_is_fit(ctl, path, &error))
 		return ctl_fail(ctl, &error);
 	if (!is_missing(path))
 		return cd_send(ctl, call, "vm-cd-insert", path);

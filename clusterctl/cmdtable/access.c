@@ -1,8 +1,57 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of the commands clusterctl relay and key. */
+/* The table of the commands clusterctl access, relay and key. */
 #include "clusterctl/cmdtable/pages.h"
 
+static const char *const roles[] = { "reader", "owner", "operator", "administrator", NULL };
+
 static const struct cli_command commands[] = {
+	{
+		.words = "access list",
+		.role = ROLE_READER,
+		.run = cmd_access_list,
+		.brief = "list the roles that have been granted",
+		.help = "Lists who has been granted which role, and for which VMs. Root and the "
+			"members of the three local groups have their roles without a grant.",
+		.example = "  clusterctl access list",
+	},
+	{
+		.words = "access grant",
+		.args = { { "WHO", CLI_TEXT, CLI_ONE }, { "ROLE", CLI_TEXT, CLI_ONE, roles } },
+		.options = { { "vms", "tag=TAG", "only for the VMs with this tag" }, ONLY_PLAN },
+		.flags = CLI_CHANGES,
+		.run = cmd_access_grant,
+		.brief = "give a role to a user, a group or a key",
+		.help = "Gives a role on all nodes to WHO, which is user:NAME, group:NAME or "
+			"key:NAME. The grant replaces one that WHO has for the same VMs. A scope "
+			"limits what WHO may change; it hides nothing.",
+		.example = "  clusterctl access grant group:vm-admins administrator\n"
+			   "  clusterctl access grant group:dba owner --vms tag=db",
+	},
+	{
+		.words = "access revoke",
+		.args = { { "WHO", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "vms", "tag=TAG|all", "revoke only the grant for these VMs" },
+			ONLY_PLAN,
+		},
+		.flags = CLI_CHANGES,
+		.run = cmd_access_revoke,
+		.brief = "take roles back",
+		.help = "Revokes the grants of WHO on all nodes, and closes the screens and "
+			"consoles that they allowed.",
+		.example = "  clusterctl access revoke group:dba --vms tag=db",
+	},
+	{
+		.words = "access check",
+		.role = ROLE_READER,
+		.args = { { "WHO", CLI_TEXT, CLI_OPTIONAL }, { "NAME", CLI_VM, CLI_OPTIONAL } },
+		.run = cmd_access_check,
+		.brief = "show what somebody may do, and by which grant",
+		.help = "Shows the role and the grants that a user or key:NAME has on this node, "
+			"by default your own. With the NAME of a VM, it also shows what they may "
+			"do to that VM.",
+		.example = "  clusterctl access check alice db1",
+	},
 	{
 		.words = "relay",
 		.options = { { "read-only", NULL,
@@ -77,8 +126,8 @@ static const struct cli_command commands[] = {
 
 const struct cli_page page_access = {
 	.name = "access",
-	.title = "Programs",
-	.brief = "roles, and how programs access a cluster",
+	.title = "People and programs",
+	.brief = "roles and grants, and how programs access a cluster",
 	.commands = commands,
 	.commands_n = ARRAY_SIZE(commands),
 };

@@ -48,6 +48,7 @@ command_fn cmd_vm_act; /* start, stop, reset …: wire/vm_action.h */
 command_fn cmd_vm_migrate, cmd_vm_cancel, cmd_vm_accept;
 command_fn cmd_vm_console, cmd_vm_screen;
 command_fn cmd_relay, cmd_session, cmd_disk_new, cmd_media;
+command_fn cmd_access_list, cmd_access_grant, cmd_access_revoke, cmd_access_check;
 command_fn cmd_key_list, cmd_key_add, cmd_key_remove;
 command_fn cmd_fence_list, cmd_fence_add, cmd_fence_set, cmd_fence_test, cmd_fence_remove;
 command_fn cmd_cpu_list, cmd_cpu_baseline, cmd_cpu_show, cmd_cpu_check;

@@ -164,6 +164,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm start",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "cold", NULL, "discard saved memory and boot" },
@@ -181,6 +182,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm stop",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "force", NULL, "power the VM off immediately, like pulling the plug" },
@@ -198,6 +200,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm reboot",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
@@ -208,6 +211,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm reset",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { NO_QUESTION },
 		.flags = CLI_CHANGES | CLI_DESTROYS,
@@ -220,6 +224,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm pause",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
@@ -230,6 +235,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm resume",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_act,
@@ -240,6 +246,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm migrate",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_MOVE,
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NODE", CLI_NODE, CLI_OPTIONAL } },
 		.options = {
 			{ "live", NULL, "move the VM while it runs (the default)" },
@@ -263,6 +270,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm cancel",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_MOVE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_cancel,
@@ -276,6 +284,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm console",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { { "force", NULL, "disconnect another user's session" } },
 		.flags = CLI_ONE_VM,
@@ -289,6 +298,7 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm screen",
 		.role = ROLE_OPERATOR,
+		.right = VM_RIGHT_USE,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_screen,
@@ -626,6 +636,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm cd insert",
+		.right = VM_RIGHT_KEEP,
+		.owner_options = "target,force,next-start",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "ISO", CLI_FILE, CLI_ONE } },
 		.options = { ONLY_PLAN, CD_OPTIONS },
 		.flags = CLI_CHANGES,
@@ -638,6 +650,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm cd eject",
+		.right = VM_RIGHT_KEEP,
+		.owner_options = "target,force,next-start",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = { ONLY_PLAN, CD_OPTIONS },
 		.flags = CLI_CHANGES,
@@ -660,6 +674,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm snapshot add",
+		.right = VM_RIGHT_KEEP,
+		.owner_options = "memory,no-freeze",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
 		.options = {
 			{ "memory", NULL,
@@ -677,6 +693,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm snapshot revert",
+		.right = VM_RIGHT_KEEP,
+		.owner_options = "stop,cold",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_SNAPSHOT, CLI_ONE } },
 		.options = {
 			{ "stop", NULL,
@@ -696,6 +714,7 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm snapshot remove",
+		.right = VM_RIGHT_KEEP,
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_SNAPSHOT, CLI_ONE } },
 		.options = {
 			{ "forget", NULL,

@@ -13,6 +13,8 @@
 static const struct cli_command commands[] = {
 	{
 		.words = "vm backup now",
+		.right = VM_RIGHT_KEEP,
+		.owner_options = "no-freeze",
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
 		.options = {
 			{ "full", NULL, "copy the disks in full, not only what has changed" },
@@ -56,6 +58,8 @@ static const struct cli_command commands[] = {
 	},
 	{
 		.words = "vm backup restore",
+		.right = VM_RIGHT_KEEP,
+		.owner_options = "in-place,disk",
 		.args = { { "NAME", CLI_VM, CLI_OPTIONAL }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
 		.options = {
 			{ "all", NULL, "restore every VM that is missing from the cluster or "

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/vm/found/present_disk.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/new_disk.h"
@@ -29,6 +30,24 @@ const char *content_kind(const char *file)
 	if (!text_list_has(".qcow2,.raw,.img", ending))
 		return "other";
 	return strncmp(file, images, strlen(images)) == 0 ? "image" : "disk";
+}
+
+bool content_is_listed_iso(const json_t *volumes, const char *path)
+{
+	const json_t *volume = volume_of_file(volumes, path);
+	const char *top = field_text(volume, "target"), *file;
+	_cleanup_(freep) char *real_top = NULL, *real = NULL, *expected = NULL;
+	struct stat st;
+
+	if (!volume || field_true(volume, "for_backups") || strncmp(path, top, strlen(top)) != 0 ||
+	    path[strlen(top)] != '/' || strstr(path + strlen(top), "/."))
+		return false;
+	file = path + strlen(top) + 1;
+	real_top = realpath(top, NULL);
+	real = realpath(path, NULL);
+	expected = mem_printf("%s/%s", real_top ?: "", file);
+	return real_top && real && strcmp(real, expected) == 0 && stat(real, &st) == 0 &&
+	       S_ISREG(st.st_mode) && strcmp(content_kind(file), "iso") == 0;
 }
 
 bool content_is_here(const json_t *volume, struct ctl_error *ret_error)

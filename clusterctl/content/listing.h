@@ -16,6 +16,9 @@ enum { CONTENT_FILES_MAX = 50000, CONTENT_DEPTH_MAX = 6 };
 /* Returns "iso", "image", "disk" or "other" for a path relative to its volume. */
 const char *content_kind(const char *file);
 
+/* Whether image list shows the path as an ISO. A cloud-init seed, with its secrets, is none. */
+bool content_is_listed_iso(const json_t *volumes, const char *path);
+
 /* Whether this node can look at the files of the volume. */
 bool content_is_here(const json_t *volume, struct ctl_error *ret_error);
 

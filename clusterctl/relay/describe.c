@@ -65,10 +65,11 @@ static json_t *describe_keys(const struct cli_key *key)
 
 static json_t *describe_command(const struct cli_command *command)
 {
-	return json_pack("{s:s,s:s,s:s,s:s,s:s,s:b,s:b,s:b,s:o,s:o,s:o}",
+	return json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:b,s:b,s:b,s:o,s:o,s:o}",
 			 "words", command->words, "brief", command->brief, "help", command->help,
 			 "role", role_word(remote_role(command, false)),
 			 "plan_role", role_word(remote_role(command, true)),
+			 "right", vm_right_word(command->right),
 			 "remote", remote_is_possible(command),
 			 "changes", (int)(command->flags & CLI_CHANGES),
 			 "destroys", (int)(command->flags & CLI_DESTROYS),

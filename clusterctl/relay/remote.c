@@ -6,6 +6,8 @@
 #include "api/json_field.h"
 #include "api/stream.h"
 #include "base/mem.h"
+#include "base/text.h"
+#include "clusterctl/client/selection.h"
 #include "process/run.h"
 #include "wire/limits.h"
 
@@ -48,6 +50,35 @@ const struct cli_command *remote_command(const struct cli *cli, const json_t *re
 	return cli_find(cli, words, n, &used);
 }
 
+enum vm_right remote_right(const struct cli_call *call)
+{
+	const struct cli_command *command = call->command;
+
+	for (size_t i = 0; command->right == VM_RIGHT_KEEP && i < call->given_n; i++) {
+		const char *name = call->given[i].option->name;
+
+		if (!text_list_has("json,plan,yes,timeout,no-wait", name) &&
+		    !text_list_has(command->owner_options ?: "", name))
+			return VM_RIGHT_NONE;
+	}
+	/* Any other restore makes a VM or a file. */
+	if (cli_option(call->cli, command, "in-place", strlen("in-place")) &&
+	    !cli_has(call, "in-place"))
+		return VM_RIGHT_NONE;
+	return call->words_n ? command->right : VM_RIGHT_NONE;
+}
+
+/* With a selection, the daemon decides for each VM when it gets the request. */
+static json_t *question_of(const struct cli_call *call, enum role needed)
+{
+	enum vm_right right = remote_right(call);
+	bool has_name = right && !selection_is(cli_word(call, 0));
+
+	return json_pack("{s:s,s:s,s:s,s:s*,s:s*}", "do", "whoami", "needs", role_word(needed),
+			 "for", call->command->words, "right", right ? vm_right_word(right) : NULL,
+			 "name", has_name ? cli_word(call, 0) : NULL);
+}
+
 bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_error *ret_error)
 {
 	static const char *const local[] = { "socket", "follow", "ask-secret" };
@@ -72,9 +103,10 @@ bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_erro
 	/* The relay that reads its words may end first. */
 	signal(SIGPIPE, SIG_IGN);
 	/* The daemon refuses, so that its log has the refusal. */
-	return ctl_ask_object(ctl, json_pack("{s:s,s:s,s:s}", "do", "whoami", "needs",
-					     role_word(needed), "for", call->command->words),
-			      &self, ret_error);
+	if (!ctl_ask_object(ctl, question_of(call, needed), &self, ret_error))
+		return false;
+	text_copy(ctl->owner_of, sizeof(ctl->owner_of), field_text(self, "owner_of"));
+	return true;
 }
 
 void remote_prepare(const char *socket, json_t *login)

@@ -20,6 +20,9 @@ enum role remote_role(const struct cli_command *command, bool is_plan);
 /* The command that the first words of {"args"} name; NULL: none. */
 const struct cli_command *remote_command(const struct cli *cli, const json_t *request);
 
+/* The right for its VM that allows the call in place of a role; VM_RIGHT_NONE: none does. */
+enum vm_right remote_right(const struct cli_call *call);
+
 /* For the command's own process, after it has parsed its words. */
 bool remote_allows(struct ctl *ctl, const struct cli_call *call, struct ctl_error *ret_error);
 

@@ -6,6 +6,7 @@
 #include "api/json_field.h"
 #include "api/stream.h"
 #include "clusterctl/client/normalize.h"
+#include "clusterctl/client/selection.h"
 #include "clusterctl/relay/describe.h"
 #include "clusterctl/relay/remote.h"
 #include "clusterctl/report/effects.h"
@@ -49,37 +50,61 @@ static json_t *answer_describe(struct ctl *ctl, const json_t *request)
 	return stream_data(describe_commands(&ctl_cli));
 }
 
-static json_t *answer_effects(struct ctl *ctl, const json_t *request)
+/* The call borrows from ret_argv. Returns the line of an error, or NULL. */
+static json_t *parse_args(const json_t *request, struct argv *ret_argv, struct cli_call *ret_call)
 {
-	_cleanup_(normalized_free) struct normalized normalized = { 0 };
-	_cleanup_(argv_free) struct argv argv = { 0 };
 	_cleanup_(freep) char *complaint = NULL;
 	size_t i, size = 0;
 	FILE *err = open_memstream(&complaint, &size);
-	struct cli_call call;
 	json_t *word;
 	int r;
 
 	if (!err)
 		return stream_error("not-ready", "the relay has no memory left");
-	argv_add(&argv, ctl_cli.program);
+	argv_add(ret_argv, ctl_cli.program);
 	json_array_foreach(json_object_get(request, "args"), i, word)
-		argv_add(&argv, json_string_value(word) ?: "");
-	r = cli_parse(&ctl_cli, (int)argv.count, argv.items, err, &call);
+		argv_add(ret_argv, json_string_value(word) ?: "");
+	r = cli_parse(&ctl_cli, (int)ret_argv->count, ret_argv->items, err, ret_call);
 	fclose(err);
-	if (r < 0 || !call.command || cli_has(&call, "help") || cli_has(&call, "version"))
+	if (r < 0 || !ret_call->command || cli_has(ret_call, "help") ||
+	    cli_has(ret_call, "version"))
 		return stream_error("invalid", "%s", r < 0 ? complaint : "args must be a command");
+	return NULL;
+}
+
+static json_t *answer_effects(struct ctl *ctl, const json_t *request)
+{
+	_cleanup_(normalized_free) struct normalized normalized = { 0 };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	struct cli_call call;
+	json_t *error = parse_args(request, &argv, &call);
+
+	if (error)
+		return error;
 	normalize_values(&call, &normalized);
 	return stream_data(json_pack("{s:o}", "consequences", effects_of(ctl, &call)));
 }
 
-static bool is_administrator(struct ctl *ctl)
+/* NULL if the daemon does not say it. */
+static json_t *ask_who(struct ctl *ctl)
 {
 	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
-	json_auto_t *self = NULL;
+	json_t *self = NULL;
 
 	ctl_ask_object(ctl, ctl_request("whoami"), &self, &error);
-	return role_named(field_text(self, "role")) == ROLE_ADMINISTRATOR;
+	return self;
+}
+
+/* The request for a session in which root runs the command for an owner; NULL: it is no such. */
+static json_t *owner_session(const json_t *request)
+{
+	_cleanup_(argv_free) struct argv argv = { 0 };
+	struct cli_call call;
+	json_auto_t *error = parse_args(request, &argv, &call);
+
+	if (error || remote_right(&call) != VM_RIGHT_KEEP || selection_is(cli_word(&call, 0)))
+		return NULL;
+	return json_pack("{s:s,s:s}", "do", "as-owner", "name", cli_word(&call, 0));
 }
 
 /* This only chooses the user. The command's own process decides whether it may run. */
@@ -88,9 +113,14 @@ static json_t *answer_run(struct ctl *ctl, const json_t *request)
 	const struct cli_command *command = remote_command(&ctl_cli, request);
 	enum role role = command ? remote_role(command, false) : ROLE_READER;
 	bool reads = command && command->reads_as_root;
+	json_auto_t *self = geteuid() != 0 && (role == ROLE_ADMINISTRATOR || reads) ? ask_who(ctl)
+										    : NULL;
+	json_t *session;
 
-	if (geteuid() != 0 && (role == ROLE_ADMINISTRATOR || reads) && is_administrator(ctl))
+	if (role_named(field_text(self, "role")) == ROLE_ADMINISTRATOR)
 		return ask_session(ctl, ctl_request("as-root"), request);
+	if (json_array_size(json_object_get(self, "grants")) && (session = owner_session(request)))
+		return ask_session(ctl, session, request);
 	if (geteuid() != 0 && reads)
 		return ask_session(ctl, ctl_request("read-as-root"), request);
 	ctl_disconnect(ctl);
@@ -137,7 +167,7 @@ static const struct {
 	{ "disk-new", answer_disk_new, { "name", "disk" } },
 	{ "media", answer_media },
 	{ "backup" }, { "screen" }, { "console" }, { "as-root" }, { "login" }, { "channel-secret" },
-	{ "read-as-root" },
+	{ "read-as-root" }, { "as-owner" },
 };
 
 json_t *relay_answer_own(struct ctl *ctl, const json_t *request)

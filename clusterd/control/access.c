@@ -1,22 +1,50 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/control/access.h"
 
-#include "api/json_field.h"
-#include "base/cleanup.h"
+#include <stdlib.h>
+
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/outside/outside.h"
 #include "clusterd/unix_socket.h"
+#include "wire/grantee.h"
 
-enum { OPERATORS, READERS, GATE };
-const char *const access_groups[] = { "clusterd-operators", "clusterd-readers", "clusterd-gate",
-				      NULL };
+#define GRANTED(x) WIRE__GRANT__ROLE__##x
 
-void access_read_groups(struct access *access, int fd)
+const char *const access_groups[] = { "clusterd-gate", "clusterd-readers", "clusterd-operators",
+				      "clusterd" };
+
+static bool is_in(const struct access *access, long gid)
 {
-	access->of_groups = unix_socket_peer_is_in(fd, access_groups[OPERATORS]) ? ROLE_OPERATOR
-			    : unix_socket_peer_is_in(fd, access_groups[READERS]) ? ROLE_READER
-										 : ROLE_NONE;
-	access->is_gate = unix_socket_peer_is_in(fd, access_groups[GATE]);
+	for (size_t i = 0; gid >= 0 && i < access->gids_n; i++)
+		if (access->gids[i] == (gid_t)gid)
+			return true;
+	return false;
+}
+
+struct access access_of_user(uid_t uid, gid_t *gids, size_t gids_n)
+{
+	struct access access = { uid, gids, gids_n, ROLE_ADMINISTRATOR };
+
+	while (uid != 0 && access.of_groups != ROLE_NONE &&
+	       !is_in(&access, unix_socket_group(access_groups[access.of_groups])))
+		access.of_groups--;
+	access.is_gate = uid != 0 && is_in(&access, unix_socket_group(access_groups[0]));
+	return access;
+}
+
+struct access access_copy(const struct access *access)
+{
+	struct access copy = *access;
+
+	copy.gids = access->gids_n ? mem_dup(access->gids, access->gids_n * sizeof(gid_t)) : NULL;
+	return copy;
+}
+
+void access_free(struct access *access)
+{
+	free(access->gids);
+	*access = (struct access){ .uid = (uid_t)-1 };
 }
 
 const Wire__ApiKey *access_find_key(const struct state *state, const char *sum, uint64_t wall_ms)
@@ -39,57 +67,80 @@ bool access_key_admits(const Wire__ApiKey *key, const char *address)
 	return key->n_networks == 0;
 }
 
-/*
- * The fields are listed, too: others name a file that root writes, copy and delete disks, or vouch
- * for a fence device.
- */
-static const struct operation {
-	const char *command, *fields[8];
-} of_operators[] = {
-	{ "vm_want", { "name", "wanted", "force", "action", "node", "cold", "now" } },
-	{ "vm_move", { "name", "to", "how", "plan" } },
-	{ "vm_cancel", { "name" } },
-	{ "node_drain", { "name", "for_s", "shutdown" } },
-	{ "node_resume", { "name", "failback" } },
-	{ "fence_test", { "name", "node", "on" } },
-	{ "balance_pause", { "for_s", "reason", "resume" } },
-};
-
-static bool has_only_its_fields(const struct operation *operation, json_t *body)
+static const Wire__ApiKey *key_of(const struct access_source *source, const struct access *access)
 {
-	const char *name;
-	json_t *value;
+	return *access->key ? access_find_key(source->state, access->key, source->wall_ms) : NULL;
+}
 
-	json_object_foreach(body, name, value) {
-		const char *const *field = operation->fields;
+bool access_holds(const struct access_source *source, const struct access *access, size_t grant)
+{
+	const char *who = outside_grants(source->state)->grants[grant]->who;
+	const char *name = grantee_name(who, "key:");
+	long id = source->ids[grant];
 
-		while (*field && strcmp(*field, name) != 0)
-			field++;
-		if (!*field && !json_is_false(value))
-			return false;
+	if (name || *access->key) {
+		const Wire__ApiKey *key = name ? key_of(source, access) : NULL;
+
+		return key && strcmp(key->name, name) == 0;
 	}
-	return json_is_object(body);
+	return grantee_name(who, "user:") ? id >= 0 && access->uid == (uid_t)id : is_in(access, id);
 }
 
-enum role access_change_role(const json_t *request)
+/* Each grant allows reading, because a scope hides nothing. */
+static enum role role_of_grant(const Wire__Grant *grant)
 {
-	json_t *command = json_object_get(request, "command");
-
-	if (!field_is(request, "do", "command") || json_object_size(command) != 1)
-		return ROLE_ADMINISTRATOR;
-	for (size_t i = 0; i < ARRAY_SIZE(of_operators); i++)
-		if (has_only_its_fields(&of_operators[i],
-					json_object_get(command, of_operators[i].command)))
-			return ROLE_OPERATOR;
-	return ROLE_ADMINISTRATOR;
+	if (*grant->tag)
+		return ROLE_READER;
+	return grant->role == GRANTED(ADMINISTRATOR) ? ROLE_ADMINISTRATOR
+	       : grant->role == GRANTED(OPERATOR)    ? ROLE_OPERATOR
+						     : ROLE_READER;
 }
 
-const char *access_name_change(const json_t *request)
+enum role access_own_role(const struct access_source *source, const struct access *access)
 {
-	enum { NAME_MAX_SIZE = 40 };
-	const char *name =
-		json_object_iter_key(json_object_iter(json_object_get(request, "command")));
+	const Wire__ApiKey *key = key_of(source, access);
 
-	return field_is(request, "do", "command") && name && text_valid_name(name, NAME_MAX_SIZE)
-		       ? name : field_text(request, "do");
+	if (*access->key)
+		return key ? (enum role)key->role : ROLE_NONE;
+	return access->of_groups ?: source->read_all ? ROLE_READER : ROLE_NONE;
+}
+
+enum role access_role(const struct access_source *source, const struct access *access)
+{
+	const Wire__Grants *grants = outside_grants(source->state);
+	enum role role = access_own_role(source, access);
+
+	for (size_t i = 0; role < ROLE_ADMINISTRATOR && i < grants->n_grants; i++)
+		if (role_of_grant(grants->grants[i]) > role && access_holds(source, access, i))
+			role = role_of_grant(grants->grants[i]);
+	return access->limit && access->limit < role ? access->limit : role;
+}
+
+static bool role_gives(Wire__Grant__Role role, enum vm_right right)
+{
+	return role == GRANTED(ADMINISTRATOR) ||
+	       (role == GRANTED(OPERATOR) && right != VM_RIGHT_KEEP) ||
+	       (role == GRANTED(OWNER) && right != VM_RIGHT_MOVE);
+}
+
+bool access_grant_gives(const Wire__Grant *grant, enum vm_right right, const Wire__Vm *vm)
+{
+	return role_gives(grant->role, right) &&
+	       (!vm || !*grant->tag || text_list_has(vm->tags, grant->tag));
+}
+
+bool access_has_right(const struct access_source *source, const struct access *access,
+		      enum vm_right right, const Wire__Vm *vm)
+{
+	const Wire__Grants *grants = outside_grants(source->state);
+
+	if (access->limit && !role_gives((Wire__Grant__Role)access->limit, right))
+		return false;
+	if (role_gives((Wire__Grant__Role)access_role(source, access), right))
+		return true;
+	for (size_t i = 0; i < grants->n_grants; i++)
+		if (access_grant_gives(grants->grants[i], right, vm) &&
+		    access_holds(source, access, i))
+			return true;
+	return false;
 }

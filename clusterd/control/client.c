@@ -31,7 +31,7 @@
 
 /* The others of the loop wait that long, or for one page, or for one thing that is shown. */
 enum { TURN_MS = 10, PAGES_A_TURN = 4 };
-enum { WHO_SIZE = 160, WORD_SIZE = 40 };
+enum { WHO_SIZE = 200, WORD_SIZE = 40 };
 /* The text of JSON is at most twice as long within a string. */
 enum { PART_MAX = PAGE_MAX / 2 };
 
@@ -49,7 +49,9 @@ static void listen_for(struct client *client, int events)
 /* A waiting client rarely sends more before its answer; any such data stays in the socket. */
 void control_client_listen(struct client *client)
 {
-	if (client->unsent)
+	if (client->awaits_names)
+		listen_for(client, 0);
+	else if (client->unsent)
 		listen_for(client, POLLOUT);
 	else if (client->state == IDLE)
 		listen_for(client, POLLIN);
@@ -94,6 +96,7 @@ void control_client_free(struct client *client)
 	struct control *operator= client->operator;
 
 	operator->clients_n--;
+	access_free(&client->access);
 	json_decref(client->id);
 	read_request_free(client->reading);
 	forget_change(client);
@@ -517,9 +520,10 @@ static void begin_change(struct client *client, const json_t *request)
 	struct control *operator= client->operator;
 	_cleanup_(freep) char *warning = NULL, *fault = NULL, *quorum = NULL;
 	_cleanup_(buf_free) struct buf of_cards = { 0 };
+	const struct access_need need = access_need_of_change(request);
 	struct api_error refusal;
 
-	if (!control_client_may(client, access_name_change(request), access_change_role(request)))
+	if (!control_client_meets(client, &need))
 		return;
 	if (write_command(client, request, &of_cards, &client->command, &refusal) < 0) {
 		send_refusal(client, &refusal, NULL);

@@ -2,27 +2,43 @@
 /* Decides what a client may do, and refuses and logs what it may not. */
 #include "clusterd/control/private.h"
 
+#include "api/json_field.h"
+#include "base/cleanup.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "clusterd/control/view/view.h"
+#include "clusterd/core/outside/outside.h"
+#include "clusterd/core/vm/affinity.h"
+#include "clusterd/core/volume/volume.h"
 #include "clusterd/log.h"
+#include "messages/access.h"
 #include "messages/cluster.h"
 #include "messages/outside.h"
+#include "messages/vm.h"
 #include "process/clock.h"
 
 enum { DENIAL_US = 6000000, DENIALS_AT_ONCE = 10 };	/* so ten a minute get into the log */
+/* From so many percent on, the rest of a volume is for the guests that write to it. */
+enum { OWNERS_FULL_PERCENT = 80 };
+
+struct access_source control_access_source(struct control *operator)
+{
+	const struct state *state = core_state(operator->core);
+
+	return (struct access_source){ state,
+				       directory_ids(operator->directory, outside_grants(state)),
+				       clock_wall_ms(), operator->config.read_all };
+}
 
 enum role control_client_role(const struct client *client)
 {
-	const struct access *access = &client->access;
-	enum role role = client->peer.trusted ? ROLE_ADMINISTRATOR : access->of_groups;
+	struct access_source source;
 
-	if (*access->key) {
-		const Wire__ApiKey *key = access_find_key(core_state(client->operator->core),
-							  access->key, clock_wall_ms());
-
-		role = key ? (enum role)key->role : ROLE_NONE;
-	} else if (role == ROLE_NONE && client->operator->config.read_all) {
-		role = ROLE_READER;
-	}
-	return access->limit && access->limit < role ? access->limit : role;
+	/* A node that has no cluster yet has no records either. */
+	if (!client->operator->core)
+		return client->access.of_groups;
+	source = control_access_source(client->operator);
+	return access_role(&source, &client->access);
 }
 
 static void log_denial(const struct client *client, const char *verb)
@@ -36,6 +52,18 @@ static void log_denial(const struct client *client, const char *verb)
 	log_notice("denied user=\"%s\" verb=%s", client->peer.name, verb);
 }
 
+static bool has_grant_for_vms(const struct client *client)
+{
+	const struct access_source source = control_access_source(client->operator);
+	const Wire__Grants *grants = outside_grants(source.state);
+
+	for (size_t i = 0; i < grants->n_grants; i++)
+		if (access_grant_gives(grants->grants[i], VM_RIGHT_USE, NULL) &&
+		    access_holds(&source, &client->access, i))
+			return !client->access.limit;
+	return false;
+}
+
 bool control_client_may(struct client *client, const char *verb, enum role needed)
 {
 	enum role role = control_client_role(client);
@@ -46,6 +74,9 @@ bool control_client_may(struct client *client, const char *verb, enum role neede
 	log_denial(client, verb);
 	if (*client->access.key && role == ROLE_NONE)
 		control_client_refuse(client, "denied", MSG_KEY_REFUSED);
+	else if (has_grant_for_vms(client))
+		control_client_refuse(client, "denied", MSG_ACCESS_NOT_GRANTED, user,
+				      role_word(needed));
 	else if (client->access.has_logged_in)
 		control_client_refuse(client, "denied", MSG_ROLE_TOO_LOW, user, role_word(role),
 				      role_word(needed));
@@ -56,6 +87,95 @@ bool control_client_may(struct client *client, const char *verb, enum role neede
 	else
 		control_client_refuse(client, "denied", MSG_REQUEST_DENIED, user);
 	return false;
+}
+
+static bool refuse_for_vm(struct client *client, const struct access_need *need)
+{
+	log_denial(client, need->verb);
+	control_client_refuse(client, "denied", MSG_ACCESS_NOT_FOR_VM, client->peer.name,
+			      need->vm && text_valid_name(need->vm, WIRE_NAME_MAX) ? need->vm : "");
+	return false;
+}
+
+static bool counts_always(const Wire__Vm *vm, const Wire__Vm *other)
+{
+	return true;
+}
+
+/* A move takes along the VMs that must be together with this one. */
+static bool may_move_partners(struct client *client, const struct access_source *source,
+			      const struct access_need *need, const Wire__Vm *vm)
+{
+	size_t n;
+	_cleanup_(freep) const Wire__Vm **group =
+		affinity_group(source->state, vm, counts_always, &n);
+
+	for (size_t i = 1; i < n; i++) {
+		if (access_has_right(source, &client->access, VM_RIGHT_MOVE, group[i]))
+			continue;
+		log_denial(client, need->verb);
+		control_client_refuse(client, "denied", MSG_ACCESS_NOT_FOR_PARTNER, vm->name,
+				      group[i]->name, client->peer.name);
+		return false;
+	}
+	return true;
+}
+
+static bool disk_has_room(struct client *client, const Wire__Vm *vm, const Wire__Disk *disk)
+{
+	const struct read_source read = control_read_source(client->operator);
+	const struct view_source view = read_view_source(&read, NULL);
+	const Wire__Volume *volume = volume_of_path(view.state, disk->source);
+	json_auto_t *shown = volume ? view_make(&view_volume, &view, volume) : NULL;
+	json_int_t size = field_number(shown, "size_mib");
+	json_int_t used = size - field_number(shown, "free_mib");
+
+	if (size <= 0 || !json_is_integer(json_object_get(shown, "free_mib")))
+		control_client_refuse(client, "not-ready", MSG_ACCESS_ROOM_UNKNOWN, disk->target,
+				      vm->name);
+	else if (used * 100 >= size * OWNERS_FULL_PERCENT)
+		control_client_refuse(client, "no-capacity", MSG_ACCESS_VOLUME_FULL, volume->name,
+				      (unsigned)(used * 100 / size), OWNERS_FULL_PERCENT);
+	else
+		return true;
+	return false;
+}
+
+static bool has_room(struct client *client, const struct access_need *need, const Wire__Vm *vm)
+{
+	for (size_t i = 0; need->takes_room && vm->essence && i < vm->essence->n_disks; i++) {
+		const Wire__Disk *disk = vm->essence->disks[i];
+
+		if (!disk->cdrom && !disk->readonly && !disk_has_room(client, vm, disk))
+			return false;
+	}
+	return true;
+}
+
+bool control_client_meets(struct client *client, const struct access_need *need)
+{
+	const struct access_source source = control_access_source(client->operator);
+	const Wire__Vm *vm = need->vm ? state_vm_named(source.state, need->vm) : NULL;
+	const struct access *access = &client->access;
+
+	if (*access->owner_of && !need->is_for_job)
+		return vm && strcmp(vm->uuid, access->owner_of) == 0
+			       ? has_room(client, need, vm) : refuse_for_vm(client, need);
+	if (!need->right || access_role(&source, access) >= need->role ||
+	    !has_grant_for_vms(client))
+		return control_client_may(client, need->verb, need->role);
+	/* A VM of that name may be added, or another renamed, before the change is applied. */
+	if (need->vm && !vm) {
+		control_client_refuse(client, "no-such", MSG_VM_NO_SUCH,
+				      text_valid_name(need->vm, WIRE_NAME_MAX) ? need->vm : "");
+		return false;
+	}
+	if (!access_has_right(&source, access, need->right, vm))
+		return vm ? refuse_for_vm(client, need)
+			  : control_client_may(client, need->verb, need->role);
+	if (vm && need->right == VM_RIGHT_MOVE)
+		return may_move_partners(client, &source, need, vm);
+	return !vm || has_room(client, need, vm);
 }
 
 bool control_client_is_root(struct client *client, const char *verb)

@@ -22,8 +22,12 @@
 
 static void tell_role(struct client *client, const json_t *request)
 {
-	control_client_send(client, json_pack("{s:s,s:s}", "user", client->peer.name, "role",
-					      role_word(control_client_role(client))), true);
+	const char *owner_of = client->access.owner_of;
+
+	control_client_send(client, json_pack("{s:s,s:s,s:o,s:s*}",
+		"user", client->peer.name, "role", role_word(control_client_role(client)),
+		"grants", control_grants_held(client->operator, &client->access),
+		"owner_of", *owner_of ? owner_of : NULL), true);
 }
 
 static void tell_alive(struct client *client, const json_t *request)
@@ -34,16 +38,18 @@ static void tell_alive(struct client *client, const json_t *request)
 /* A relay asks so before a command that acts by itself. */
 static void check_role(struct client *client, const json_t *request)
 {
-	enum role needed = role_named(field_text(request, "needs"));
+	struct access_need need = { .role = role_named(field_text(request, "needs")),
+				    .right = vm_right_named(field_text(request, "right")) };
 	char what[WIRE_NAME_MAX + 1];
 
 	snprintf(what, sizeof(what), "%s", field_text(request, "for"));
 	for (char *blank; (blank = strchr(what, ' '));)
 		*blank = '-';
-	if (!needed && json_object_get(request, "needs"))
+	need.verb = text_valid_name(what, WIRE_NAME_MAX) ? what : "run";
+	need.vm = need.right ? json_string_value(json_object_get(request, "name")) : NULL;
+	if (!need.role && json_object_get(request, "needs"))
 		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "needs");
-	else if (control_client_may(client, text_valid_name(what, WIRE_NAME_MAX) ? what : "run",
-				    needed))
+	else if (!need.role || control_client_meets(client, &need))
 		tell_role(client, request);
 }
 
@@ -77,7 +83,7 @@ static bool leave_trusted_place(struct client *client)
 
 static void log_in(struct client *client, const json_t *request)
 {
-	const char *user = field_text(request, "for");
+	const char *user = field_text(request, "for"), *owner_of = field_text(request, "owner_of");
 	enum role limit = role_named(field_text(request, "role"));
 
 	if (client->access.has_logged_in) {
@@ -89,11 +95,15 @@ static void log_in(struct client *client, const json_t *request)
 	} else if (*user && (!wire_text_ok(user, strlen(user), false) ||
 			     text_copy(client->peer.name, sizeof(client->peer.name), user) < 0)) {
 		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "for");
+	} else if (json_object_get(request, "owner_of") &&
+		   (!*user || strlen(owner_of) != ACCESS_UUID_SIZE - 1)) {
+		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "owner_of");
 	} else if (limit && limit < ROLE_ADMINISTRATOR && !leave_trusted_place(client)) {
 		control_client_refuse(client, "limit", MSG_REQUEST_MANY_CLIENTS);
 	} else {
 		client->access.has_logged_in = true;
 		client->access.limit = limit;
+		text_copy(client->access.owner_of, sizeof(client->access.owner_of), owner_of);
 		if (!json_object_get(request, "key") || take_key(client, request))
 			tell_role(client, request);
 	}
@@ -101,34 +111,62 @@ static void log_in(struct client *client, const json_t *request)
 
 /* ---------------------------------------------------------------- sessions and secrets */
 
-static void open_session(struct client *client, const char *kind, const char *what)
+/* Returns the number of the session; 0: the request has been refused. */
+static uint64_t open_session(struct client *client, const char *kind, const char *what)
 {
-	int r = helpers_open_session(client->operator->helpers, kind, client->peer.name, what,
-				     &client->unsent_fd);
+	const struct session_order order = { kind, client->peer.name, what,
+					     control_client_role(client) < ROLE_OPERATOR ||
+						     strcmp(kind, "own") == 0 };
+	uint64_t number = 0;
+	int r = helpers_open_session(client->operator->helpers, &order, &client->unsent_fd,
+				     &number);
 
 	if (r == -EUSERS)
 		control_client_refuse(client, "limit", MSG_SESSION_TOO_MANY,
 				      strcmp(kind, "read") == 0 ? HELPERS_READERS_MAX
+				      : order.is_scoped		? HELPERS_SCOPED_MAX
 								: HELPERS_SESSIONS_MAX);
 	else if (r < 0)
 		control_client_refuse(client, "not-ready", MSG_SESSION_FAILED, strerror(-r));
 	else
 		control_client_send(client, json_object(), true);
+	return number;
+}
+
+/* NULL: the request has been refused. */
+static const Wire__Vm *find_vm(struct client *client, const json_t *request)
+{
+	const char *name = field_text(request, "name");
+	const Wire__Vm *vm = state_vm_named(core_state(client->operator->core), name);
+
+	if (!vm)
+		control_client_refuse(client, "no-such", MSG_VM_NO_SUCH,
+				      text_valid_name(name, WIRE_NAME_MAX) ? name : "");
+	return vm;
 }
 
 static void open_guest(struct client *client, const json_t *request)
 {
-	const char *name = field_text(request, "name"), *kind = field_text(request, "do");
-	const Wire__Vm *vm = state_vm_named(core_state(client->operator->core), name);
+	const char *kind = field_text(request, "do");
+	const Wire__Vm *vm = find_vm(client, request);
+	uint64_t session;
 
-	if (!vm) {
-		control_client_refuse(client, "no-such", MSG_VM_NO_SUCH,
-				      text_valid_name(name, WIRE_NAME_MAX) ? name : "");
+	if (!vm)
 		return;
-	}
 	if (strcmp(kind, "picture") != 0)
 		log_notice("%s vm=%s user=\"%s\"", kind, vm->name, client->peer.name);
-	open_session(client, field_true(request, "force") ? "console-force" : kind, vm->name);
+	session = open_session(client, field_true(request, "force") ? "console-force" : kind,
+			       vm->name);
+	if (session)
+		control_viewer_add(client, vm, session);
+}
+
+static void open_root_for_owner(struct client *client, const json_t *request)
+{
+	const Wire__Vm *vm = find_vm(client, request);
+
+	if (vm)
+		open_session(client, "own", vm->uuid);
 }
 
 static void open_root(struct client *client, const json_t *request)
@@ -261,15 +299,18 @@ static const struct own_verb {
 	const char *name;
 	enum role role;
 	void (*serve)(struct client *client, const json_t *request);
-	const char *keys[5];
+	const char *keys[6];
+	enum vm_right right;	/* for the VM in "name", in place of the role */
 } verbs[] = {
-	{ "whoami", ROLE_READER, check_role, { "needs", "for" } },
+	{ "whoami", ROLE_READER, check_role, { "needs", "for", "right", "name" } },
+	{ "access", ROLE_READER, control_client_tell_access, { "uid", "gids", "key", "name" } },
 	{ "alive", ROLE_NONE, tell_alive },
-	{ "login", ROLE_NONE, log_in, { "role", "key", "from", "for" } },
-	{ "screen", ROLE_OPERATOR, open_guest, { "name" } },
-	{ "picture", ROLE_OPERATOR, open_guest, { "name" } },
-	{ "console", ROLE_OPERATOR, open_guest, { "name", "force" } },
+	{ "login", ROLE_NONE, log_in, { "role", "key", "from", "for", "owner_of" } },
+	{ "screen", ROLE_OPERATOR, open_guest, { "name" }, VM_RIGHT_USE },
+	{ "picture", ROLE_OPERATOR, open_guest, { "name" }, VM_RIGHT_USE },
+	{ "console", ROLE_OPERATOR, open_guest, { "name", "force" }, VM_RIGHT_USE },
 	{ "as-root", ROLE_ADMINISTRATOR, open_root },
+	{ "as-owner", ROLE_ADMINISTRATOR, open_root_for_owner, { "name" }, VM_RIGHT_KEEP },
 	{ "read-as-root", ROLE_READER, open_root_reader },
 	{ "backup", ROLE_ADMINISTRATOR, begin_backup },
 	{ "job-report", ROLE_ADMINISTRATOR, take_job_report, { "key", "step", "done", "total" } },
@@ -292,10 +333,13 @@ bool control_client_knows_own(const char *verb)
 void control_client_serve_own(struct client *client, const char *name, const json_t *request)
 {
 	const struct own_verb *verb = own_verb_named(name);
+	const struct access_need need = { name, verb->role, verb->right,
+					  field_text(request, "name") };
 	const char *key;
 	json_t *value;
 
-	if (!control_client_may(client, name, verb->role))
+	if (verb->right ? !control_client_meets(client, &need)
+			: !control_client_may(client, name, verb->role))
 		return;
 	json_object_foreach((json_t *)request, key, value) {
 		const char *const *known = verb->keys;

@@ -25,6 +25,7 @@ struct helpers {
 	const char *agent_dir, *socket;
 	char *clusterctl;
 	struct agent_process *sessions[HELPERS_SESSIONS_MAX], *notifier, *systemctl;
+	uint64_t numbers[HELPERS_SESSIONS_MAX], opened;
 	bool wants_notifier, wants_maintainer;
 	struct runtime_timer restart, remind;
 
@@ -75,19 +76,21 @@ static void on_session_dead(void *context, const char *how)
 }
 
 /* A kind takes only the places from this one on, so a lower role cannot lock a higher one out. */
-static size_t first_place_of(const char *kind)
+static size_t first_place_of(const struct session_order *order)
 {
-	if (strcmp(kind, "read") == 0)
+	if (strcmp(order->kind, "read") == 0)
 		return HELPERS_SESSIONS_MAX - HELPERS_READERS_MAX;
-	return strcmp(kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
+	if (order->is_scoped)
+		return HELPERS_SESSIONS_MAX - HELPERS_SCOPED_MAX;
+	return strcmp(order->kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
 }
 
-int helpers_open_session(struct helpers *helpers, const char *kind, const char *user,
-			 const char *what, int *ret_fd)
+int helpers_open_session(struct helpers *helpers, const struct session_order *order, int *ret_fd,
+			 uint64_t *ret_number)
 {
 	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
 	_cleanup_(argv_free) struct argv argv = { 0 };
-	size_t i = first_place_of(kind);
+	size_t i = first_place_of(order);
 	int pair[2], r;
 
 	if (!helpers)
@@ -97,16 +100,31 @@ int helpers_open_session(struct helpers *helpers, const char *kind, const char *
 			return -EUSERS;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
-	argv_add_all(&argv, helpers->clusterctl, "--socket", helpers->socket, "__session", kind,
-		     user, what, NULL);
+	argv_add_all(&argv, helpers->clusterctl, "--socket", helpers->socket, "__session",
+		     order->kind, order->user, order->what, NULL);
 	r = agent_process_spawn_on(helpers->runtime, &argv, pair[1], &ops, &helpers->sessions[i],
 				   &helpers->sessions[i]);
 	close(pair[1]);
-	if (r < 0)
+	if (r < 0) {
 		close(pair[0]);
-	else
-		*ret_fd = pair[0];
-	return r;
+		return r;
+	}
+	*ret_fd = pair[0];
+	*ret_number = helpers->numbers[i] = ++helpers->opened * HELPERS_SESSIONS_MAX + i;
+	return 0;
+}
+
+bool helpers_has_session(const struct helpers *helpers, uint64_t number)
+{
+	size_t i = number % HELPERS_SESSIONS_MAX;
+
+	return helpers && helpers->sessions[i] && helpers->numbers[i] == number;
+}
+
+void helpers_end_session(struct helpers *helpers, uint64_t number)
+{
+	if (helpers_has_session(helpers, number))
+		agent_process_signal(helpers->sessions[number % HELPERS_SESSIONS_MAX], SIGKILL);
 }
 
 static void start_notifier(void *context);

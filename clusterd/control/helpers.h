@@ -10,7 +10,7 @@
 
 #include "clusterd/runtime.h"
 
-enum { HELPERS_SESSIONS_MAX = 64, HELPERS_READERS_MAX = 16 };
+enum { HELPERS_SESSIONS_MAX = 64, HELPERS_SCOPED_MAX = 40, HELPERS_READERS_MAX = 16 };
 
 struct helpers;
 
@@ -20,9 +20,19 @@ struct helpers *helpers_new(const struct runtime *runtime, const char *agent_dir
 /* Ends all of them. NULL is fine, here and below. */
 void helpers_free(struct helpers *helpers);
 
-/* Runs "clusterctl __session KIND USER WHAT" behind a new stream. -EUSERS: too many. */
-int helpers_open_session(struct helpers *helpers, const char *kind, const char *user,
-			 const char *what, int *ret_fd);
+struct session_order {
+	const char *kind, *user, *what;
+	bool is_scoped;		/* the user has only a grant for VMs, and gets fewer places */
+};
+
+/*
+ * Runs "clusterctl __session KIND USER WHAT" behind a new stream. -EUSERS: too many. The number of
+ * a session is never 0 or used again. Modulo HELPERS_SESSIONS_MAX, open sessions differ in it.
+ */
+int helpers_open_session(struct helpers *helpers, const struct session_order *order, int *ret_fd,
+			 uint64_t *ret_number);
+bool helpers_has_session(const struct helpers *helpers, uint64_t number);
+void helpers_end_session(struct helpers *helpers, uint64_t number);
 /* While it is wanted, it is started again after each death. */
 void helpers_want_notifier(struct helpers *helpers, bool is_wanted);
 /*

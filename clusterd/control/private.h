@@ -17,6 +17,8 @@
 #include "clusterd/control/access.h"
 #include "clusterd/control/derived_state.h"
 #include "clusterd/control/disk_users.h"
+#include "clusterd/control/access_need.h"
+#include "clusterd/control/directory.h"
 #include "clusterd/control/helpers.h"
 #include "clusterd/control/history.h"
 #include "clusterd/control/node_clocks.h"
@@ -30,6 +32,7 @@
 #include "clusterd/control/usage_counters.h"
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/unix_socket.h"
+#include "wire/limits.h"
 
 /*
  *   IDLE --question--> READING --last page--> IDLE
@@ -67,7 +70,16 @@ struct client {
 	uint64_t waits_us;		/* a stranger, since then, for a turn; 0: does not */
 	bool caught_up;			/* it has all there is; news may add to that */
 	uint64_t since_ms;		/* in this state, or not reading */
+	bool awaits_names;		/* it is not heard until the directory has answered */
 	bool dead;			/* freed by the next sweep */
+};
+
+/* A guest's screen or console that is open. It ends when its viewer loses the right to it. */
+struct viewer {
+	uint64_t session;		/* as from helpers_open_session(); 0: the place is free */
+	struct access access;
+	uint64_t vm;
+	char name[WIRE_NAME_MAX + 1];	/* of the VM, by which the session finds it again */
 };
 
 struct control {
@@ -94,6 +106,10 @@ struct control {
 	struct runtime_timer turn_timer;
 	struct rate_limit denials;	/* in the log */
 	struct helpers *helpers;	/* NULL: no process is started */
+	struct directory *directory;
+	uint64_t admitted;		/* a digest of those whom the socket's file admits */
+	struct viewer viewers[HELPERS_SESSIONS_MAX];
+	struct runtime_timer viewer_timer;
 	struct overview *overview;
 	struct outlook outlook;
 	struct runtime_timer overview_timer, sample_timer;
@@ -107,11 +123,23 @@ struct read_source control_read_source(struct control *operator);
 void control_wake_overview(struct control *operator);
 
 /* client_rights.c: what a client may do. */
+struct access_source control_access_source(struct control *operator);
 enum role control_client_role(const struct client *client);
 /* False: the request has been refused. */
 bool control_client_may(struct client *client, const char *verb, enum role needed);
+/* The same for a request that a right for its VM may allow. */
+bool control_client_meets(struct client *client, const struct access_need *need);
 /* Root must not have logged in as somebody else. False: the request has been refused. */
 bool control_client_is_root(struct client *client, const char *verb);
+
+/* client_grants.c: the verb "access", which says what somebody may do, and by which grant. */
+void control_client_tell_access(struct client *client, const json_t *request);
+/* The grants that the client holds, as the verb "grants" shows them. */
+json_t *control_grants_held(struct control *operator, const struct access *access);
+
+/* viewers.c: the client has opened that session on the VM. */
+void control_viewer_add(struct client *client, const Wire__Vm *vm, uint64_t session);
+void control_viewers_free(struct control *operator);
 
 /* client_verbs.c: the verbs that are neither questions nor changes. */
 bool control_client_knows_own(const char *verb);

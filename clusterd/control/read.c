@@ -653,6 +653,7 @@ static const struct verb verbs[] = {
 	{ "networks", 0, 0, read_networks },
 	{ "switches", 0, 0, read_switches },
 	{ "channels", 0, 0, read_channels },
+	{ "grants", 0, 0, read_grants },
 	{ "keys", 0, 0, read_keys, .role = ROLE_ADMINISTRATOR },
 	{ "outbox", 0, 0, read_outbox, .role = ROLE_ADMINISTRATOR },
 	{ "notice", KEY_AFTER, 0, read_notice, .role = ROLE_ADMINISTRATOR },

@@ -171,6 +171,20 @@ int read_tally(struct read_request *reading, const struct view_source *source, j
 
 /* ---------------------------------------------------------------- keys and notifications */
 
+int read_grants(struct read_request *reading, const struct view_source *source, json_t **ret_data,
+		bool *ret_last, struct api_error *ret_refusal)
+{
+	const Wire__Grants *grants = outside_grants(source->state);
+
+	if (reading->rest)
+		return page_of_rest(reading, ret_data, ret_last);
+	reading->rest = json_array();
+	for (size_t i = 0; i < grants->n_grants; i++)
+		json_array_append_new(reading->rest,
+				      view_make(&view_grant, source, grants->grants[i]));
+	return page_of_rest(reading, ret_data, ret_last);
+}
+
 int read_keys(struct read_request *reading, const struct view_source *source, json_t **ret_data,
 	      bool *ret_last, struct api_error *ret_refusal)
 {

@@ -57,7 +57,7 @@ struct read_request {
 /* read_outside.c */
 read_page_fn read_maintenance, read_turn, read_versions;
 read_page_fn read_rekey;
-read_page_fn read_networks, read_switches;
+read_page_fn read_networks, read_switches, read_grants;
 read_page_fn read_problems, read_history, read_usage, read_tally, read_keys, read_channels,
 	read_outbox, read_notice;
 

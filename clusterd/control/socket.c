@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 
 #include "base/cleanup.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/control/words.h"
 #include "clusterd/core/keys/rekey.h"
@@ -20,6 +21,7 @@
 #include "clusterd/store/backup.h"
 #include "messages/cluster.h"
 #include "process/clock.h"
+#include "wire/grantee.h"
 
 enum { ACCEPTS_A_TURN = 16, CHECK_MS = 1000, SAMPLE_MS = HISTORY_SAMPLE_MS };
 
@@ -110,6 +112,55 @@ void control_hear_usage(struct control *operator, const Wire__Usage *usage)
 
 /* ---------------------------------------------------------------- all clients */
 
+/* Without read_access = all, the socket's file admits only those who may have a role. */
+static void admit_users(struct control *operator)
+{
+	const Wire__Grants *grants =
+		operator->core ? outside_grants(core_state(operator->core)) : NULL;
+	const long *ids = grants ? directory_ids(operator->directory, grants) : NULL;
+	struct unix_guest guests[ROLE_ADMINISTRATOR + WIRE_GRANTS_MAX];
+	uint64_t digest = digest_bytes(ids, grants ? grants->n_grants * sizeof(*ids) : 0) +
+			  (grants ? grants->changed : 0);
+	size_t n = 0;
+	int error;
+
+	if (operator->config.read_all || digest == operator->admitted)
+		return;
+	operator->admitted = digest;
+	for (; n < ROLE_ADMINISTRATOR; n++)
+		guests[n] = (struct unix_guest){ true, unix_socket_group(access_groups[n]) };
+	for (size_t i = 0; grants && i < grants->n_grants; i++)
+		guests[n++] = (struct unix_guest){ grantee_name(grants->grants[i]->who, "group:"),
+						   ids[i] };
+	error = unix_socket_admit(operator->path, guests, n);
+	if (error < 0)
+		log_warning("only administrators can use the socket reason=\"%s\"",
+			    strerror(-error));
+}
+
+static void name_client(struct client *client)
+{
+	struct directory *directory = client->operator->directory;
+	struct unix_peer *peer = &client->peer;
+	const char *name = peer->is_local ? NULL : directory_name(directory, peer->uid);
+
+	if (name)
+		snprintf(peer->name, sizeof(peer->name), "%s(%u)", name, peer->uid);
+	client->awaits_names = !(peer->trusted && peer->is_local) &&
+			       directory_is_asking(directory, peer->uid);
+	control_client_listen(client);
+}
+
+static void on_names(void *context)
+{
+	struct control *operator= context;
+
+	admit_users(operator);
+	for (struct client *client = operator->clients; client; client = client->next)
+		if (client->awaits_names && !client->dead)
+			name_client(client);
+}
+
 void control_stepped(struct control *operator)
 {
 	struct core_standing standing;
@@ -122,6 +173,7 @@ void control_stepped(struct control *operator)
 		operator->unseen_ms[__builtin_ctzll(gone)] = clock_wall_ms();
 	operator->members = standing.members;
 	trial_rounds_stepped(operator->trial_rounds, &standing);
+	admit_users(operator);
 	helpers_want_notifier(operator->helpers, outside_outbox(core_state(operator->core)));
 	if (feature_level(core_state(operator->core)) >= FEATURE_REKEY)
 		helpers_tend_keys(operator->helpers, operator->config.secret_key,
@@ -223,7 +275,7 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 	client->fd = fd;
 	client->unsent_fd = -1;
 	client->peer = *peer;
-	client->access = *access;
+	client->access = access_copy(access);
 	client->id = json_null();
 	control_client_set_state(client, IDLE);
 	client->next = operator->clients;
@@ -238,6 +290,8 @@ static void add_client(struct control *operator, int fd, const struct unix_peer 
 		client->pool = pool;
 		++*pool;
 	}
+	if (!client->dead)
+		name_client(client);
 	if (!operator->check_timer.handle)
 		runtime_timer_arm(operator->runtime, &operator->check_timer, CHECK_MS,
 				  clients_sweep, operator);
@@ -255,15 +309,15 @@ static bool clients_are_at_limit(const struct control *operator, const size_t *p
 static void client_admit(struct control *operator, int fd, const struct unix_peer *peer)
 {
 	_cleanup_(freep) char *text = NULL;
-	struct access access = { 0 };
-	size_t *pool = NULL;
+	size_t *pool = NULL, gids_n;
+	gid_t *gids = unix_socket_peer_groups(fd, &gids_n);
+	_cleanup_(access_free) struct access access = access_of_user(peer->uid, gids, gids_n);
+	const struct client asking = { .operator = operator, .access = access };
 	json_t *full;
 
-	if (!peer->trusted) {
-		access_read_groups(&access, fd);
-		pool = access.is_gate || access.of_groups == ROLE_OPERATOR ? &operator->staff_n
-									   : &operator->untrusted_n;
-	}
+	if (!peer->trusted)
+		pool = access.is_gate || control_client_role(&asking) >= ROLE_OPERATOR
+			       ? &operator->staff_n : &operator->untrusted_n;
 	/* Clients that went away only wait for the sweep. */
 	if (clients_are_at_limit(operator, pool)) {
 		runtime_timer_stop(operator->runtime, &operator->check_timer);
@@ -374,9 +428,8 @@ int control_new(const struct runtime *runtime, const struct control_config *conf
 		free(operator);
 		return error;
 	}
-	if (!config->read_all && (error = unix_socket_admit(operator->path, access_groups)) < 0)
-		log_warning("only administrators can use the socket reason=\"%s\"",
-			    strerror(-error));
+	operator->directory = directory_new(runtime, config->agent_dir, on_names, operator);
+	admit_users(operator);
 	operator->overview = overview_new();
 	operator->tally.since_ms = clock_wall_ms();
 	if (config->agent_dir) {
@@ -424,6 +477,8 @@ void control_free(struct control *operator)
 	disk_users_free(operator->disk_users);
 	trial_rounds_free(operator->trial_rounds);
 	trial_queue_free(operator->trials);
+	control_viewers_free(operator);
+	directory_free(operator->directory);
 	helpers_free(operator->helpers);
 	overview_free(operator->overview);
 	outlook_free(&operator->outlook);

@@ -80,6 +80,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_REPLICA_ASK] = apply_replica_ask,
 	[WIRE__COMMAND__BODY_REPLICA_STEP] = apply_replica_step,
 	[WIRE__COMMAND__BODY_KEY_SET] = apply_key_set,
+	[WIRE__COMMAND__BODY_GRANT_SET] = apply_grant_set,
 	[WIRE__COMMAND__BODY_CHANNEL_SET] = apply_channel_set,
 	[WIRE__COMMAND__BODY_CHANNEL_REPORT] = apply_channel_report,
 	[WIRE__COMMAND__BODY_MAINTAIN_ASK] = apply_maintain_ask,

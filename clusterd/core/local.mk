@@ -99,6 +99,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/network/vlan_proof.h \
 	%D%/network/wires.c \
 	%D%/network/wires.h \
+	%D%/outside/apply_grant.c \
 	%D%/outside/apply_key.c \
 	%D%/outside/apply_notify.c \
 	%D%/outside/outside.c \

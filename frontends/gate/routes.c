@@ -386,6 +386,9 @@ const struct route gate_routes[] = {
 	/* ---- API keys ---- */
 	{ "GET", "/v1/whoami", "getIdentity", gate_serve_read,
 	  "the name and the role of the key", "Identity", .verb = "whoami" },
+	{ "GET", "/v1/grants", "listGrants", gate_serve_list,
+	  "all grants of roles", "Grant[]", .verb = "grants",
+	  .query = FIELDS(FILTER("who", "string"), FILTER("role", "string"), PAGE) },
 	{ "GET", "/v1/keys", "listKeys", gate_serve_list,
 	  "all API keys; for administrators only", "Key[]", .verb = "keys",
 	  .query = FIELDS(FILTER("role", "string"), PAGE) },

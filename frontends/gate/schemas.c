@@ -58,7 +58,12 @@ static const struct shape {
 	{ "Health", FIELDS(ALWAYS("ok", "boolean", "always true")) },
 	{ "Identity", FIELDS(
 		ALWAYS("user", "string", "the key, as events name it"),
-		ALWAYS("role", "string", "reader, operator or administrator")) },
+		ALWAYS("role", "string", "reader, operator or administrator"),
+		ALWAYS("grants", "HeldGrant[]", "the grants that the key has")) },
+	{ "HeldGrant", FIELDS(
+		ALWAYS("who", "string", "the key, as the grant names it"),
+		ALWAYS("role", "string", "reader, owner, operator or administrator"),
+		ALWAYS("tag", "string", "the tag of the VMs for which it holds; empty: all")) },
 	{ "Problem", FIELDS(
 		ALWAYS("key", "string", "what it is about, such as `node n3`"),
 		ALWAYS("severity", "string", "warning or critical"),

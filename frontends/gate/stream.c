@@ -16,7 +16,8 @@ enum { LOOK_MS = 500, SIGN_OF_LIFE_MS = 10000 };
 
 /* They would change whose connection it is, pass a descriptor, or show a screen or a secret. */
 static const char *const local_verbs[] = { "login", "backup", "screen", "console", "picture",
-					   "as-root", "read-as-root", "channel-secret", NULL };
+					   "as-root", "as-owner", "read-as-root", "channel-secret",
+					   NULL };
 static const char *const relay_verbs[] = { "run", "describe", "disk-new", "media", NULL };
 
 static void end_stream(struct call *call)

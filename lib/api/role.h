@@ -26,4 +26,33 @@ static inline enum role role_named(const char *word)
 	return role;
 }
 
+/*
+ * What a grant can allow for some VMs only. An owner may use and keep a VM, and an operator may use
+ * and move it.
+ */
+enum vm_right {
+	VM_RIGHT_NONE,
+	VM_RIGHT_USE,	/* start, stop, reset and pause it, and open its screen and console */
+	VM_RIGHT_MOVE,	/* migrate it */
+	VM_RIGHT_KEEP,	/* snapshots, backups, a restore in place, and its CD */
+	VM_RIGHTS
+};
+
+static inline const char *vm_right_word(enum vm_right right)
+{
+	static const char *const words[] = { "none", "use", "move", "keep" };
+
+	return words[right];
+}
+
+/* VM_RIGHT_NONE for any other word. */
+static inline enum vm_right vm_right_named(const char *word)
+{
+	enum vm_right right = VM_RIGHT_KEEP;
+
+	while (right != VM_RIGHT_NONE && strcmp(word, vm_right_word(right)) != 0)
+		right--;
+	return right;
+}
+
 #endif

@@ -41,6 +41,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/network.h \
 	%D%/network_proof.def \
 	%D%/network_proof.h \
+	%D%/access.def \
+	%D%/access.h \
 	%D%/switch.def \
 	%D%/switch.h \
 	%D%/outside.def \

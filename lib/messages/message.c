@@ -34,6 +34,7 @@
 #include "messages/stuck.h"
 #include "messages/surroundings.h"
 #include "messages/survive.h"
+#include "messages/access.h"
 #include "messages/switch.h"
 #include "messages/trial.h"
 #include "messages/tuning.h"

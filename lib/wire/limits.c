@@ -132,6 +132,7 @@ static const struct limit limits[] = {
 	{ "VolumeRoute", "cards", 0, WIRE_CARDS_MAX, false },
 	{ NULL, "uplinks", 0, WIRE_CARDS_MAX, false },
 	{ "Cluster", "networks", 0, WIRE_NETWORKS_MAX, false },
+	{ "Grants", "grants", 0, WIRE_GRANTS_MAX, false },
 	{ "Switch", "turn_vlans", 0, WIRE_VLANS_MAX, false },
 	{ "SwitchOrder", "trunk", 4096 / 8, 0, false },
 	{ "SwitchOrder", "vlans", 0, WIRE_VLANS_MAX, false },

@@ -38,6 +38,7 @@ enum {
 	WIRE_SITE_VMS_MAX = 1000,     /* VMs that have a replica in another cluster */
 	WIRE_CARDS_MAX = 8,           /* network cards below one interface */
 	WIRE_NETWORKS_MAX = 256,      /* networks of the cluster */
+	WIRE_GRANTS_MAX = 128,        /* grants of roles */
 	WIRE_VLANS_MAX = 512,         /* VLANs that are proven, on all switches together */
 	WIRE_DEPTH_MAX = 8,           /* messages within messages */
 };

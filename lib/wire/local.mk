@@ -19,6 +19,7 @@ noinst_LIBRARIES += %D%/libwire.a
 	%D%/json_text.h \
 	%D%/limits.c \
 	%D%/key_search.h \
+	%D%/grantee.h \
 	%D%/limits.h \
 	%D%/deadline.h \
 	%D%/message.c \

@@ -19,6 +19,16 @@ static const struct view_field key_fields[] = {
 };
 const struct view_table view_key = { "Key", &wire__api_key__descriptor, key_fields };
 
+static const struct view_field grant_fields[] = {
+	{ "who", TEXT, "who has it: `user:NAME`, `group:NAME` or `key:NAME`" },
+	{ "role", WORD, "what it allows" },
+	{ "tag", TEXT, "the tag of the VMs for which it holds; `\"\"`: all VMs" },
+	{ "added_ms", NUMBER, "when it was granted" },
+	{ "by", TEXT, "by whom" },
+	{ 0 },
+};
+const struct view_table view_grant = { "Grant", &wire__grant__descriptor, grant_fields };
+
 static json_t *channel_params(const struct view *view)
 {
 	const Wire__Channel *channel = view->record;

@@ -68,6 +68,7 @@ extern const struct view_table view_status_table, view_node, view_node_brief, vi
 	view_fence, view_setting, view_operation, view_progress, view_event, view_incident,
 	view_validation, view_answer, view_cpu, view_reach, view_peer, view_site_vm,
 	view_status_watched, view_node_watched, view_volume_watched, view_vm_watched, view_key,
+	view_grant,
 	view_channel, view_maintenance, view_soak, view_balance, view_balance_pause;
 
 /* The pause of the balancer, or JSON null. */

@@ -58,6 +58,7 @@ static void key_remove(struct apply *apply, const char *name)
 		  apply->update);
 	apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "cluster", MSG_KEY_REMOVED, name,
 		    apply->command->who);
+	apply_grants_drop_key(apply, name);
 }
 
 void apply_key_set(struct apply *apply)

@@ -44,6 +44,13 @@ int outside_channel_place(const struct state *state, const char *name)
 	return -1;
 }
 
+const Wire__Grants *outside_grants(const struct state *state)
+{
+	static const Wire__Grants none = WIRE__GRANTS__INIT;
+
+	return record_at(state, OUTSIDE_GRANTS, 0)->grants ?: &none;
+}
+
 const Wire__Outbox *outside_outbox(const struct state *state)
 {
 	return record_at(state, OUTSIDE_OUTBOX, 0)->outbox;

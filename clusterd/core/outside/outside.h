@@ -3,9 +3,9 @@
 #define CLUSTERD_CORE_OUTSIDE_OUTSIDE_H
 
 /*
- * Records for the world outside: the keys of programs, the channels by which people are told, and
- * the messages that wait for these. They lie in the table of settings, far above the ids of those:
- * a store with another table could not be opened by the version before.
+ * Records for the world outside: the keys of programs, the grants of roles, the channels by which
+ * people are told, and the messages that wait for these. They lie in the table of settings, far
+ * above the ids of those: a store with another table could not be opened by the version before.
  *
  * A notice is committed before it is sent, and each channel's progress after that. So a new leader
  * loses none, and repeats only the one that was being sent.
@@ -18,6 +18,7 @@ enum {
 	OUTSIDE_CHANNELS = 11000,	OUTSIDE_CHANNELS_MAX = 16,
 	OUTSIDE_OUTBOX = 12000,
 	OUTSIDE_NOTICES = 13000,	OUTSIDE_NOTICES_MAX = 256,	/* a ring, by number */
+	OUTSIDE_GRANTS = 20000,
 };
 
 /* By their place, from 0 to below the limit; NULL: it is free. */
@@ -26,6 +27,9 @@ const Wire__Channel *outside_channel(const struct state *state, int place);
 /* The place of the one with that name, or for NULL a free one; -1: there is none. */
 int outside_key_place(const struct state *state, const char *name);
 int outside_channel_place(const struct state *state, const char *name);
+
+/* The roles that have been granted. It is never NULL. */
+const Wire__Grants *outside_grants(const struct state *state);
 
 /* NULL while there is no channel. */
 const Wire__Outbox *outside_outbox(const struct state *state);

@@ -132,6 +132,7 @@ enum feature {
 	FEATURE_FORCE_ENDS = 4,		/* a forced stop that did nothing forces no later one */
 	FEATURE_HALT_ENDS_START = 4,	/* no start waits for the end of a cluster stop */
 	FEATURE_NETWORKS = 4,		/* switches and networks, and the cards below addresses */
+	FEATURE_GRANTS = 4,		/* roles are granted to users, groups and keys */
 	FEATURE_WORK_NAMED = 4,		/* a VM that is busy says with what */
 	FEATURE_MERGE_GOES_ON = 4,	/* a merge that a drain has put off goes on after it */
 	FEATURE_SAVE_AWAITS_CHANGE = 4,	/* no save or planned stop cuts a hot-plug short */

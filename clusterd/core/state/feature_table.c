@@ -179,6 +179,8 @@ static const struct feature_field fields[] = {
 	{ &wire__peer__descriptor, 540, FEATURE_REKEY },
 	{ &wire__peer_set__descriptor, 540, FEATURE_REKEY },
 	{ &wire__setting__descriptor, 540, FEATURE_REKEY },
+	{ &wire__setting__descriptor, 800, FEATURE_GRANTS },
+	{ &wire__command__descriptor, 800, FEATURE_GRANTS },
 	{ &wire__node__descriptor, 540, FEATURE_REKEY },
 	{ &wire__command__descriptor, 541, FEATURE_REKEY },
 	{ &wire__command__descriptor, 542, FEATURE_REKEY },

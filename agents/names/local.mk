@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# agents/names: looks up users and groups, for which the system may ask a directory server.
+
+pkglibexec_PROGRAMS += agents/clusterd-agent-names
+agents_clusterd_agent_names_SOURCES = %D%/main.c
+agents_clusterd_agent_names_LDADD =
