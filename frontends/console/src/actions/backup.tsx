@@ -6,11 +6,12 @@ import { type FormDesign, type Input, MORE, type Way, command, report } from "..
 import { netInput, times, volumeChoices, volumeInput } from "../forms/choices";
 import { withoutStore } from "../forms/schedule";
 import { ask } from "../lib/daemon";
-import { model, named, namesOf, stores } from "../lib/model";
+import { hasRole, model, named, namesOf, stores } from "../lib/model";
 import { some, when } from "../lib/words";
 import type { Action, Actions } from "../ui/actions";
 import { Copyable, Facts, Hint } from "../ui/parts";
 
+const IN_PLACE = "In place of its current disks";
 const AS_COPY = "As a new VM";
 const FORCE: Input = { id: "--force", label: "Even if the other site may have the VM", type: "check", group: MORE };
 
@@ -33,7 +34,12 @@ export const backUp = (names: string[]): Action =>
     {
       title: `Back up now: ${some(names, 3)}`,
       inputs: [
-        { id: "--full", label: "Copy everything, not only the changes", type: "check", group: MORE },
+        hasRole("administrator") && {
+          id: "--full",
+          label: "Copy everything, not only the changes",
+          type: "check",
+          group: MORE,
+        },
         { id: "--no-freeze", label: "Do not freeze the file systems", type: "check", group: MORE },
       ],
     },
@@ -45,22 +51,16 @@ function restoreWays(point: RestorePoint, net: Input | false): Record<string, Wa
   const targets = disks.map(disk => disk.target);
   const volume = volumeInput("Where the disks were");
   const passphrase = encrypted && PASSPHRASE;
+  const disk: Input = { id: "--disk", label: "Disk", choices: [["", "All disks of this restore point"], ...targets] };
+  // An owner names no volume, file or new VM.
+  if (!hasRole("administrator")) return { [IN_PLACE]: { fixed: ["--in-place"], inputs: [disk] } };
   return {
     ...(!named(model.vms, vm) && { "As the VM that it was": { inputs: [volume, passphrase] } }),
     [AS_COPY]: {
       about: `Its guest will have the host name and the IP addresses of ${vm}.`,
       inputs: [{ id: "--as", label: "New name", value: `${vm}-restored`, isNeeded: true }, volume, net, passphrase],
     },
-    ...(isInCluster && {
-      "In place of its current disks": {
-        fixed: ["--in-place"],
-        inputs: [
-          { id: "--disk", label: "Disk", choices: [["", "All disks of this restore point"], ...targets] },
-          volume,
-          passphrase,
-        ],
-      },
-    }),
+    ...(isInCluster && { [IN_PLACE]: { fixed: ["--in-place"], inputs: [disk, volume, passphrase] } }),
     "One disk to a file": {
       inputs: [
         { id: "--disk", label: "Disk", choices: targets, isNeeded: true },

@@ -158,7 +158,12 @@ export const snapshotActions = (vm: WholeVm, { name, image }: Snapshot): Actions
     "forget",
     command("Remove", "vm snapshot remove", [vm.name, name], {
       inputs: [
-        { id: "--forget", label: "Only forget it, and leave its images as they are", type: "check", group: MORE },
+        hasRole("administrator") && {
+          id: "--forget",
+          label: "Only forget it, and leave its images as they are",
+          type: "check",
+          group: MORE,
+        },
       ],
     }),
   ),
@@ -239,6 +244,7 @@ function restartTask(name: string): Task {
 export const restartToApply = (name: string, unless?: Action["unless"]): Action => ({
   text: "Restart to apply",
   words: "vm stop",
+  vms: [name],
   unless,
   run: () =>
     openDialog({ title: `Restart to apply: ${name}`, verb: "Restart", values: {}, task: () => restartTask(name) }),
@@ -258,13 +264,20 @@ function powerActions(vm: BriefVm): Actions {
   ];
 }
 
+const migrateAll = (vms: BriefVm[]): Action => ({
+  text: "Migrate",
+  words: "vm migrate",
+  vms: namesOf(vms),
+  run: () => openMigrate(vms),
+});
+
 /** The whole record, where a view has it, also shows a queued migration and the move of a disk. */
 export function vmActions(vm: BriefVm, whole?: WholeVm): Actions {
   const { name, state } = vm;
   const asItIs = `${name} is ${state}.`;
   const whileRunning = (text: string, words: string, request: string) =>
     asking(vm, request, command(text, words, [name], {}, state !== "running" && asItIs));
-  const migrate = { text: "Migrate", words: "vm migrate", unless: isOff(vm) && asItIs, run: () => openMigrate([vm]) };
+  const migrate = { ...migrateAll([vm]), unless: isOff(vm) && asItIs };
   const powerOff = command(
     "Power off",
     "vm stop",
@@ -314,7 +327,7 @@ export function bulkActions(vms: BriefVm[]): Actions {
   return [
     each("Start", "vm start"),
     each("Shut down", "vm stop"),
-    { text: "Migrate", words: "vm migrate", run: () => openMigrate(vms) },
+    migrateAll(vms),
     each("Power off", "vm stop", "--force"),
     backUp(names),
     scheduleSeveral(vms),

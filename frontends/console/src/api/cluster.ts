@@ -20,6 +20,13 @@ export type Setting = R.Newer<R.Setting, "choices">;
 export type Channel = Omit<R.Channel, "params"> & { params: Record<string, string | undefined> };
 
 export type Role = "reader" | "operator" | "administrator";
+/** What a grant can allow for some VMs only. */
+export type Right = "use" | "move" | "keep";
+export interface HeldGrant {
+  who: string;
+  role: Role | "owner";
+  tag: string;
+}
 
 export interface Updates {
   node: string;

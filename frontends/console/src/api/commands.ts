@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The commands of clusterctl, as the relay describes and runs them.
-import type { Role } from "./cluster";
+import type { Right, Role } from "./cluster";
 import type { Remedy } from "./records";
 
 export interface Option {
@@ -19,6 +19,7 @@ export interface Command {
   help: string;
   role: Role;
   plan_role: Role;
+  right?: Right | "none";
   remote: boolean;
   changes: boolean;
   args: { name: string; kind: string; count: "one" | "optional" | "some" | "many"; words: string[] | null }[];

@@ -190,6 +190,7 @@ export function command(
   return {
     text,
     words,
+    vms: given.length > 0 ? given[0].split(",") : [""],
     unless,
     run: async () => openForm(text, words, given, typeof design === "function" ? await design() : design),
   };

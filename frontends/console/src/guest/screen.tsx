@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "react";
 import type { BriefVm } from "../api/vm";
 import { pageAlone } from "../lib/cockpit";
 import { every, useDetail } from "../lib/detail";
-import { hasRole } from "../lib/model";
+import { hasRole, isGranted } from "../lib/model";
 import { path } from "../lib/route";
 import { type Actions, Buttons } from "../ui/actions";
 import { Badge, Folded, Hint, Notice, Panel } from "../ui/parts";
@@ -13,7 +13,8 @@ import { type Connection, showScreen } from "./vnc";
 
 /** The reason why the screen and the serial console cannot be used, or "". */
 export function whyClosed(vm: BriefVm): string {
-  if (!hasRole("operator")) return "This requires the operator role.";
+  if (!hasRole("operator") && !isGranted("use", [vm.name]))
+    return isGranted("use") ? `None of your grants covers ${vm.name}.` : "This requires the operator role.";
   return vm.runs || ["paused", "stopping"].includes(vm.state) ? "" : `${vm.name} is ${vm.state}.`;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page's knowledge of the cluster: the tables of "watch". The frame draws the whole page again after each change.
 import type { Progress } from "../api/activity";
-import type { BriefNode, Problem, Role, Status } from "../api/cluster";
+import type { BriefNode, HeldGrant, Problem, Right, Role, Status } from "../api/cluster";
 import type { Command } from "../api/commands";
 import type { BriefVolume } from "../api/storage";
 import type { BriefVm } from "../api/vm";
@@ -22,7 +22,7 @@ export const model = {
   problems: [] as Problem[],
   progress: new Map<number, Progress>(),
   commands: new Map<string, Command>(),
-  me: { user: "", role: "reader" as Role },
+  me: { user: "", role: "reader" } as { user: string; role: Role; grants?: HeldGrant[] },
   look: { index: 0, time_ms: 0 },
   /** The reason why the daemon is not heard, or "". */
   lost: "",
@@ -41,6 +41,13 @@ export const isCurrent = (): boolean => !model.lost && Boolean(model.status?.cur
 export const hasRole = (role: Role): boolean => ROLES.indexOf(model.me.role) >= ROLES.indexOf(role);
 export const named = <T extends { name: string }>(records: T[], name?: string): T | undefined =>
   records.find(one => one.name === name);
+const RIGHTS: Record<string, Right[]> = { owner: ["use", "keep"], operator: ["use", "move"] };
+/** Whether a grant gives the right for all these VMs, or without names for any. The daemon decides each request itself. */
+export function isGranted(right: Right | "none" | undefined, names: string[] = []): boolean {
+  const grants = (model.me.grants ?? []).filter(grant => RIGHTS[grant.role]?.some(one => one === right));
+  const covers = (name: string) => grants.some(({ tag }) => !tag || named(model.vms, name)?.tags.includes(tag));
+  return grants.length > 0 && names.every(covers);
+}
 export const namesOf = (records: { name: string }[]): string[] => records.map(one => one.name);
 export const nodeNames = (ids: number[]): string[] =>
   ids.flatMap(id => namesOf(model.nodes.filter(node => node.id === id)));

@@ -3,7 +3,7 @@
 import { Fragment, type MouseEvent, useEffect, useLayoutEffect, useRef } from "react";
 import type { BriefVm } from "../api/vm";
 import { messageOf } from "../lib/daemon";
-import { hasRole, isCurrent, model } from "../lib/model";
+import { hasRole, isCurrent, isGranted, model } from "../lib/model";
 import { route } from "../lib/route";
 import { Store, useStore } from "../lib/store";
 import { type Maybe, present } from "../lib/words";
@@ -14,6 +14,8 @@ export interface Action {
   text: string;
   /** The user needs the right to this command. */
   words?: string;
+  /** The VMs that the command is about, for which a grant may allow it. */
+  vms?: string[];
   /** The reason why the action is impossible now. */
   unless?: Maybe<string>;
   isPrimary?: boolean;
@@ -49,12 +51,14 @@ export const asking = (vm: Maybe<Refusing>, request: string | string[], action: 
 
 export const inGroup = (group: number, ...actions: Actions): Actions => actions.map(one => one && { ...one, group });
 
-export function whyNot({ words, unless }: Pick<Action, "words" | "unless">): string {
+export function whyNot({ words, unless, vms }: Pick<Action, "words" | "unless" | "vms">): string {
   if (!words) return unless || "";
   const command = model.commands.get(words);
   if (!command) return "This needs a newer version of clusterctl on this node.";
-  if (!hasRole(command.role))
-    return `This requires the ${command.role} role; ${model.me.user} has the ${model.me.role} role.`;
+  if (!hasRole(command.role) && !isGranted(command.right, vms))
+    return isGranted("use")
+      ? `No grant of ${model.me.user} allows this${isGranted(command.right) && vms?.[0] ? ` for ${vms.join(", ")}` : ""}.`
+      : `This requires the ${command.role} role; ${model.me.user} has the ${model.me.role} role.`;
   if (model.lost) return "clusterd is not responding on this node.";
   if (command.changes && !isCurrent()) return "Nothing can be changed without quorum.";
   return unless || inTheWay(model.status, CLUSTER_REQUESTS[words]);

@@ -16,6 +16,7 @@ import { Buttons } from "../ui/actions";
 import { Badge, Empty, Heading, Hint, Loaded, Panel, Tabs, Tag, Time, Toggles } from "../ui/parts";
 import { TextInput } from "../ui/patternfly";
 import { DataTable } from "../ui/table";
+import { Grants } from "./grants";
 
 const GROUPS = {
   Failover: ["fence", "restart", "node", "daemon", "cluster", "voters", "network"],
@@ -186,7 +187,7 @@ function People() {
   );
   return (
     <Panel title="Users">
-      <Hint>Users log in with their accounts on the nodes. Their groups on that node determine their role.</Hint>
+      <Hint>Users log in with their accounts on the nodes. These groups on a node give a role without a grant.</Hint>
       <DataTable
         name="Roles"
         rows={ROLES}
@@ -229,6 +230,7 @@ const Keys = () => (
 
 const Access = () => (
   <>
+    <Grants />
     <People />
     <Panel title="API keys" actions={<Buttons of={[primary(addKey())]} />}>
       {hasRole("administrator") ? <Keys /> : <Hint>Only administrators see the keys.</Hint>}
