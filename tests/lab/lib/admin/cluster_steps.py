@@ -406,6 +406,21 @@ class KeyRemove(Listed):
     command, cluster = "key remove", {"keys"}
 
 
+class AccessGrant(Listed):
+    command, cluster, given_always = "access grant", {"grants"}, ["owner", "--vms", "tag=a"]
+
+    @classmethod
+    def options(cls, chance, look):
+        return [chance.choice(["user:nobody", "group:nogroup"]), *cls.given_always] if look.cluster["level"] >= 4 else None
+
+    def expects(self, before):
+        return {"grants": sorted(without(before.cluster["grants"], self.given[0]) + self.given[:1] * bool(self.given_always))}
+
+
+class AccessRevoke(AccessGrant):
+    command, given_always = "access revoke", []
+
+
 class NotifyAdd(Listed):
     command, cluster, given_always = "notify add", {"channels"}, ["program", "name=ignore"]
 

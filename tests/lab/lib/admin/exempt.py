@@ -10,7 +10,7 @@ EXEMPT = {
         validate guests status, cluster backup list, cluster backup unpack, maintain status, notify list, metrics,
         balance status, key list, settings get, help, report, node load-history, vm load-history,
         vm spec, volume content, image list, rule list, backup-policy list, fence agents, node updates, maintain log,
-        network list, network show, switch list, switch show""",
+        network list, network show, switch list, switch show, access list, access check""",
     "each death of a node asks it first, and is held to its answer": "survives",
     "it only connects a terminal or a program": "vm console, vm screen, relay",
     "it is part of the setup of a lab with a peer": "peer token",

@@ -237,6 +237,7 @@ class Look:
             "volumes": {volume["name"]: volume["want"] for volume in self.volumes},
             "fences": {fence["name"]: {param["key"]: param["value"] for param in fence["params"]} for fence in near.ask(do="fences")},
             **{table: sorted(row["name"] for row in near.ask(do=table)) for table in ("peers", "keys", "channels")},
+            "grants": sorted(row["who"] for row in near.ask(do="grants")) if self.status["cluster"]["feature_level"] >= 4 else [],
         }
 
     def files_of(self, key):
