@@ -19,6 +19,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/access_need.c \
 	%D%/control/access_need.h \
 	%D%/control/client_grants.c \
+	%D%/control/owner_limits.c \
 	%D%/control/viewers.c \
 	%D%/control/directory.c \
 	%D%/control/directory.h \

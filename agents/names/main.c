@@ -3,8 +3,10 @@
  * clusterd-agent-names: answers questions about users and groups (clusterd/control/directory.h).
  *
  * A question is "user:NAME", "group:NAME" or "uid:NUMBER". Each gets a line with the question, a
- * tab, and the id or the name. The answer is empty if the system knows no such user or group.
+ * tab, and the id or the name. The answer is empty if the system knows no such user or group. After
+ * an error, the line has only the question.
  */
+#include <errno.h>
 #include <grp.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -16,19 +18,22 @@ static void answer(const char *question)
 {
 	const char *user = grantee_name(question, "user:"), *uid = grantee_name(question, "uid:");
 	const char *group = grantee_name(question, "group:");
-	const struct passwd *person = user  ? getpwnam(user)
-				      : uid ? getpwuid((uid_t)strtoul(uid, NULL, 10))
-					    : NULL;
-	const struct group *members = group ? getgrnam(group) : NULL;
+	const struct passwd *person;
+	const struct group *members;
 
+	errno = 0;
+	person = user ? getpwnam(user) : uid ? getpwuid((uid_t)strtoul(uid, NULL, 10)) : NULL;
+	members = group ? getgrnam(group) : NULL;
 	if (person && uid && grantee_name_is_valid(person->pw_name))
 		printf("%s\t%s\n", question, person->pw_name);
 	else if (person && user)
 		printf("%s\t%u\n", question, person->pw_uid);
 	else if (members)
 		printf("%s\t%u\n", question, members->gr_gid);
-	else
+	else if (person || errno == 0 || errno == ENOENT || errno == ESRCH)
 		printf("%s\t\n", question);
+	else
+		printf("%s\n", question);
 }
 
 int main(int argc, char **argv)

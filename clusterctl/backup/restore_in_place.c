@@ -4,7 +4,9 @@
  * the paths; that edit is refused if the definition has changed since it was read.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -563,6 +565,43 @@ static int in_place_switch(struct in_place *place, json_t *steps)
 	return exit;
 }
 
+/* Files are checked when they are made. A disk on an lvm volume takes its whole size. */
+static bool devices_suit_owner(const struct restore *restore, struct ctl_error *ret_error)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < restore->disks_n; i++) {
+		const struct restore_file *file = &restore->files[i];
+		const json_t *volume = field_find(restore->import.volumes, "target", file->volume);
+		uint64_t free_mib = (uint64_t)field_number(volume, "free_mib");
+
+		bytes += file->copy.is_device ? file->copy.image.size : 0;
+		if (file->copy.is_device &&
+		    !import_suits_owner(&restore->import, file->volume, bytes, free_mib << 20,
+					ret_error))
+			return false;
+	}
+	return true;
+}
+
+/* Restores at the same time would all find the same free room. The lock ends with the process. */
+static bool is_only_restore_of_owner(const struct ctl *ctl, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *path = mem_printf("%s.%s", ctl->socket, ctl->owner_of);
+	int fd = *ctl->owner_of ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
+
+	if (!*ctl->owner_of || (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0))
+		return true;
+	*ret_error = errno == EWOULDBLOCK
+			     ? ctl_error_make(EXIT_FAILED, "busy", "the VM is already being "
+					      "restored: wait until that has finished")
+			     : ctl_error_make(EXIT_FAILED, "failed", "%s: %s", path,
+					      strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return false;
+}
+
 int restore_in_place(struct restore *restore)
 {
 	_cleanup_(in_place_free) struct in_place place = { restore, .old_files = json_array(),
@@ -572,7 +611,9 @@ int restore_in_place(struct restore *restore)
 	struct ctl_error error = { 0 };
 
 	if (!find_vm(&place, &error) || !edit_definition(&place, &error) ||
-	    !send_edit(&place, true, &verdict, &error) || !restore_check_space(restore, &error))
+	    !send_edit(&place, true, &verdict, &error) || !restore_check_space(restore, &error) ||
+	    !devices_suit_owner(restore, &error) ||
+	    (!cli_has(call, "plan") && !is_only_restore_of_owner(restore->import.ctl, &error)))
 		return ctl_fail(restore->import.ctl, &error);
 	steps = in_place_steps(&place);
 	ctl_tell_steps(steps);

@@ -707,6 +707,23 @@ bool import_convert_image(const struct import *import, const struct import_copy 
 	return false;
 }
 
+bool import_suits_owner(const struct import *import, const char *volume, uint64_t data,
+			uint64_t free_bytes, struct ctl_error *ret_error)
+{
+	const json_t *record = field_find(import->volumes, "target", volume);
+	uint64_t size = (uint64_t)field_number(record, "size_mib") << 20;
+	char wanted[TEXT_QUANTITY_SIZE];
+
+	if (!*import->ctl->owner_of ||
+	    (size && data + size / 100 * (100 - OWNERS_FULL_PERCENT) <= free_bytes))
+		return true;
+	*ret_error = ctl_error_make(EXIT_FAILED, "no-capacity", "the disks need %s, and an owner "
+				    "may fill %s only to %d %%: ask an administrator",
+				    text_format_bytes(wanted, data), field_text(record, "name"),
+				    OWNERS_FULL_PERCENT);
+	return false;
+}
+
 bool import_check_room(const struct import *import, uint64_t data, uint64_t full,
 		       uint64_t free_bytes, struct ctl_error *ret_error)
 {
@@ -720,6 +737,8 @@ bool import_check_room(const struct import *import, uint64_t data, uint64_t full
 					    text_format_bytes(wanted, data), import->volume, there);
 		return false;
 	}
+	if (!import_suits_owner(import, import->volume, data, free_bytes, ret_error))
+		return false;
 	if (full > free_bytes)
 		ctl_warn("%s has %s free, but the disks can grow to %s: the guest will be "
 			 "paused if the volume fills up.",

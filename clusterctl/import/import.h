@@ -159,6 +159,9 @@ bool import_attach_seed(struct import *import, struct ctl_error *ret_error);
 /* Whether the volume has room for data that can grow to full, in bytes. */
 bool import_check_room(const struct import *import, uint64_t data, uint64_t full,
 		       uint64_t free_bytes, struct ctl_error *ret_error);
+/* False: the command runs for an owner, and so much data would fill the volume too far. */
+bool import_suits_owner(const struct import *import, const char *volume, uint64_t data,
+			uint64_t free_bytes, struct ctl_error *ret_error);
 /* The same for its copies, by the free space that the volume has now. */
 bool import_check_space(const struct import *import, struct ctl_error *ret_error);
 /* Makes one copy in that directory, and shows its progress. */

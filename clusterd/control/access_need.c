@@ -62,12 +62,14 @@ struct access_need access_need_of_change(const json_t *request)
 	/* A restore asks for the plan of its edit before it copies, and for the edit afterwards. */
 	need.takes_room = strcmp(need.verb, "vm-snapshot-add") == 0 ||
 			  (strcmp(need.verb, "vm-edit") == 0 && field_true(request, "plan"));
+	need.saves_memory = need.takes_room && field_true(request, "memory");
 	for (size_t i = 0; i < ARRAY_SIZE(operations); i++) {
 		if (strcmp(operations[i].name, need.verb) != 0 ||
 		    !has_only_its_fields(&operations[i], body, body == request))
 			continue;
 		need.role = operations[i].role;
 		need.right = operations[i].right;
+		need.begins_backup = strcmp(need.verb, "vm-backup") == 0;
 		break;
 	}
 	return need;

@@ -13,7 +13,9 @@ struct access_need {
 	enum role role;		/* the least for the whole cluster */
 	enum vm_right right;	/* for the VM, in place of that role; VM_RIGHT_NONE: none does */
 	const char *vm;		/* its name; NULL: the request is about no VM */
-	bool takes_room;	/* on the volumes of the VM */
+	bool takes_room;	/* on the volumes of the VM's disks */
+	bool saves_memory;	/* which may go to yet another volume */
+	bool begins_backup;
 	bool is_for_job;	/* an owner's restore asks for this, although it names no VM */
 };
 

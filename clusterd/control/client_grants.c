@@ -59,7 +59,7 @@ static bool take_user(struct client *client, const json_t *request, struct acces
 	return is_valid;
 }
 
-/* Only an administrator learns which keys there are. */
+/* Only an administrator learns the role of a key, and whether it has ended. */
 static bool take_key(struct client *client, const char *name, struct access *ret)
 {
 	const struct state *state = core_state(client->operator->core);

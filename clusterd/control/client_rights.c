@@ -2,14 +2,11 @@
 /* Decides what a client may do, and refuses and logs what it may not. */
 #include "clusterd/control/private.h"
 
-#include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "clusterd/control/view/view.h"
 #include "clusterd/core/outside/outside.h"
 #include "clusterd/core/vm/affinity.h"
-#include "clusterd/core/volume/volume.h"
 #include "clusterd/log.h"
 #include "messages/access.h"
 #include "messages/cluster.h"
@@ -18,8 +15,6 @@
 #include "process/clock.h"
 
 enum { DENIAL_US = 6000000, DENIALS_AT_ONCE = 10 };	/* so ten a minute get into the log */
-/* From so many percent on, the rest of a volume is for the guests that write to it. */
-enum { OWNERS_FULL_PERCENT = 80 };
 
 struct access_source control_access_source(struct control *operator)
 {
@@ -121,37 +116,6 @@ static bool may_move_partners(struct client *client, const struct access_source 
 	return true;
 }
 
-static bool disk_has_room(struct client *client, const Wire__Vm *vm, const Wire__Disk *disk)
-{
-	const struct read_source read = control_read_source(client->operator);
-	const struct view_source view = read_view_source(&read, NULL);
-	const Wire__Volume *volume = volume_of_path(view.state, disk->source);
-	json_auto_t *shown = volume ? view_make(&view_volume, &view, volume) : NULL;
-	json_int_t size = field_number(shown, "size_mib");
-	json_int_t used = size - field_number(shown, "free_mib");
-
-	if (size <= 0 || !json_is_integer(json_object_get(shown, "free_mib")))
-		control_client_refuse(client, "not-ready", MSG_ACCESS_ROOM_UNKNOWN, disk->target,
-				      vm->name);
-	else if (used * 100 >= size * OWNERS_FULL_PERCENT)
-		control_client_refuse(client, "no-capacity", MSG_ACCESS_VOLUME_FULL, volume->name,
-				      (unsigned)(used * 100 / size), OWNERS_FULL_PERCENT);
-	else
-		return true;
-	return false;
-}
-
-static bool has_room(struct client *client, const struct access_need *need, const Wire__Vm *vm)
-{
-	for (size_t i = 0; need->takes_room && vm->essence && i < vm->essence->n_disks; i++) {
-		const Wire__Disk *disk = vm->essence->disks[i];
-
-		if (!disk->cdrom && !disk->readonly && !disk_has_room(client, vm, disk))
-			return false;
-	}
-	return true;
-}
-
 bool control_client_meets(struct client *client, const struct access_need *need)
 {
 	const struct access_source source = control_access_source(client->operator);
@@ -160,7 +124,8 @@ bool control_client_meets(struct client *client, const struct access_need *need)
 
 	if (*access->owner_of && !need->is_for_job)
 		return vm && strcmp(vm->uuid, access->owner_of) == 0
-			       ? has_room(client, need, vm) : refuse_for_vm(client, need);
+			       ? control_owner_is_modest(client, need, vm)
+			       : refuse_for_vm(client, need);
 	if (!need->right || access_role(&source, access) >= need->role ||
 	    !has_grant_for_vms(client))
 		return control_client_may(client, need->verb, need->role);
@@ -175,7 +140,7 @@ bool control_client_meets(struct client *client, const struct access_need *need)
 			  : control_client_may(client, need->verb, need->role);
 	if (vm && need->right == VM_RIGHT_MOVE)
 		return may_move_partners(client, &source, need, vm);
-	return !vm || has_room(client, need, vm);
+	return !vm || control_owner_is_modest(client, need, vm);
 }
 
 bool control_client_is_root(struct client *client, const char *verb)

@@ -13,6 +13,7 @@
 #include "clusterd/log.h"
 #include "clusterd/secrets.h"
 #include "clusterd/store/backup.h"
+#include "messages/access.h"
 #include "messages/cluster.h"
 #include "messages/outside.h"
 #include "messages/vm.h"
@@ -98,7 +99,8 @@ static void log_in(struct client *client, const json_t *request)
 	} else if (json_object_get(request, "owner_of") &&
 		   (!*user || strlen(owner_of) != ACCESS_UUID_SIZE - 1)) {
 		control_client_refuse(client, "bad-request", MSG_REQUEST_KEY_INVALID, "owner_of");
-	} else if (limit && limit < ROLE_ADMINISTRATOR && !leave_trusted_place(client)) {
+	} else if ((*owner_of || (limit && limit < ROLE_ADMINISTRATOR)) &&
+		   !leave_trusted_place(client)) {
 		control_client_refuse(client, "limit", MSG_REQUEST_MANY_CLIENTS);
 	} else {
 		client->access.has_logged_in = true;
@@ -126,6 +128,9 @@ static uint64_t open_session(struct client *client, const char *kind, const char
 				      strcmp(kind, "read") == 0 ? HELPERS_READERS_MAX
 				      : order.is_scoped		? HELPERS_SCOPED_MAX
 								: HELPERS_SESSIONS_MAX);
+	else if (r == -EDQUOT)
+		control_client_refuse(client, "limit", MSG_ACCESS_TOO_MANY_SESSIONS, order.user,
+				      HELPERS_OF_ONE_MAX);
 	else if (r < 0)
 		control_client_refuse(client, "not-ready", MSG_SESSION_FAILED, strerror(-r));
 	else

@@ -45,6 +45,7 @@ struct directory {
 	struct grantee grantees[WIRE_GRANTS_MAX];
 	long ids[WIRE_GRANTS_MAX];
 	size_t n;
+	size_t first;		/* the one after a name that has hung is asked for first */
 	struct user users[USERS_MAX];
 	size_t next_user;
 
@@ -91,7 +92,7 @@ static struct user *user_with(const struct directory *directory, uid_t uid)
 
 /* ---------------------------------------------------------------- the agent */
 
-/* answer is NULL if the agent did not get to the question. What was known then stays. */
+/* answer is NULL if the lookup has failed, or was not made. What was known then stays. */
 static void take_answer(struct directory *directory, const char *question, const char *answer)
 {
 	const char *uid = grantee_name(question, "uid:");
@@ -117,19 +118,24 @@ static void take_answer(struct directory *directory, const char *question, const
 static void take_answers(struct directory *directory)
 {
 	_cleanup_(freep) char *text = mem_array(ANSWERS_MAX + 1, 1);
+	const struct argv *asked = &directory->asked;
 	char *line = text, *end;
+	size_t next = 1;
 
 	if (pread(directory->answers, text, ANSWERS_MAX, 0) < 0)
 		text[0] = '\0';
-	for (; (end = strchr(line, '\n')); line = end + 1) {
+	for (; (end = strchr(line, '\n')); line = end + 1, next++) {
 		char *answer = line;
 
 		*end = '\0';
 		strsep(&answer, "\t");
 		take_answer(directory, line, answer);
 	}
-	for (size_t i = 1; i < directory->asked.count; i++)
-		take_answer(directory, directory->asked.items[i], NULL);
+	for (size_t i = 0; next < asked->count && i < directory->n; i++)
+		if (strcmp(directory->grantees[i].who, asked->items[next]) == 0)
+			directory->first = i + 1;
+	for (; next < asked->count; next++)
+		take_answer(directory, asked->items[next], NULL);
 }
 
 static void ask(struct directory *directory, bool for_all);
@@ -185,9 +191,13 @@ static void ask(struct directory *directory, bool for_all)
 	for (size_t i = 0; i < USERS_MAX; i++)
 		if (directory->users[i].is_wanted)
 			argv_addf(asked, "uid:%u", directory->users[i].uid);
-	for (size_t i = 0; i < directory->n; i++)
-		if (directory->grantees[i].is_remote && (for_all || directory->grantees[i].is_new))
-			argv_add(asked, directory->grantees[i].who);
+	for (size_t i = 0; i < directory->n; i++) {
+		const struct grantee *grantee =
+			&directory->grantees[(directory->first + i) % directory->n];
+
+		if (grantee->is_remote && (for_all || grantee->is_new))
+			argv_add(asked, grantee->who);
+	}
 	if (asked->count == 1)
 		return;
 	directory->answers = memfd_create("names", MFD_CLOEXEC);
@@ -277,6 +287,8 @@ const char *directory_name(struct directory *directory, uid_t uid)
 {
 	struct user *user = user_with(directory, uid);
 
+	if (!uid)
+		return NULL;
 	if (!user) {
 		user = &directory->users[directory->next_user++ % USERS_MAX];
 		*user = (struct user){ .uid = uid };

@@ -26,6 +26,7 @@ struct helpers {
 	char *clusterctl;
 	struct agent_process *sessions[HELPERS_SESSIONS_MAX], *notifier, *systemctl;
 	uint64_t numbers[HELPERS_SESSIONS_MAX], opened;
+	uint64_t users[HELPERS_SESSIONS_MAX];	/* digests of the scoped ones; else 0 */
 	bool wants_notifier, wants_maintainer;
 	struct runtime_timer restart, remind;
 
@@ -81,7 +82,7 @@ static size_t first_place_of(const struct session_order *order)
 	if (strcmp(order->kind, "read") == 0)
 		return HELPERS_SESSIONS_MAX - HELPERS_READERS_MAX;
 	if (order->is_scoped)
-		return HELPERS_SESSIONS_MAX - HELPERS_SCOPED_MAX;
+		return HELPERS_SESSIONS_MAX - HELPERS_READERS_MAX - HELPERS_SCOPED_MAX;
 	return strcmp(order->kind, "run") == 0 ? 0 : KEPT_FOR_COMMANDS;
 }
 
@@ -90,13 +91,20 @@ int helpers_open_session(struct helpers *helpers, const struct session_order *or
 {
 	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
 	_cleanup_(argv_free) struct argv argv = { 0 };
-	size_t i = first_place_of(order);
+	bool is_scoped = order->is_scoped && strcmp(order->kind, "read") != 0;
+	uint64_t user = is_scoped ? digest_bytes(order->user, strlen(order->user)) | 1 : 0;
+	size_t i = first_place_of(order), own = 0;
+	size_t end = is_scoped ? i + HELPERS_SCOPED_MAX : HELPERS_SESSIONS_MAX;
 	int pair[2], r;
 
 	if (!helpers)
 		return -ENOENT;
+	for (size_t k = i; user && k < end; k++)
+		own += helpers->sessions[k] && helpers->users[k] == user;
+	if (own >= HELPERS_OF_ONE_MAX)
+		return -EDQUOT;
 	while (helpers->sessions[i])
-		if (++i == HELPERS_SESSIONS_MAX)
+		if (++i == end)
 			return -EUSERS;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
@@ -109,6 +117,7 @@ int helpers_open_session(struct helpers *helpers, const struct session_order *or
 		close(pair[0]);
 		return r;
 	}
+	helpers->users[i] = user;
 	*ret_fd = pair[0];
 	*ret_number = helpers->numbers[i] = ++helpers->opened * HELPERS_SESSIONS_MAX + i;
 	return 0;

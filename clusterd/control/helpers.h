@@ -10,7 +10,9 @@
 
 #include "clusterd/runtime.h"
 
-enum { HELPERS_SESSIONS_MAX = 64, HELPERS_SCOPED_MAX = 40, HELPERS_READERS_MAX = 16 };
+enum { HELPERS_SESSIONS_MAX = 64, HELPERS_READERS_MAX = 16 };
+/* The sessions of all users who have only grants for VMs, and those of each of them. */
+enum { HELPERS_SCOPED_MAX = 32, HELPERS_OF_ONE_MAX = 8 };
 
 struct helpers;
 
@@ -26,8 +28,9 @@ struct session_order {
 };
 
 /*
- * Runs "clusterctl __session KIND USER WHAT" behind a new stream. -EUSERS: too many. The number of
- * a session is never 0 or used again. Modulo HELPERS_SESSIONS_MAX, open sessions differ in it.
+ * Runs "clusterctl __session KIND USER WHAT" behind a new stream. -EUSERS: too many; -EDQUOT: too
+ * many of that user. The number of a session is never 0 or used again. Modulo
+ * HELPERS_SESSIONS_MAX, open sessions differ in it.
  */
 int helpers_open_session(struct helpers *helpers, const struct session_order *order, int *ret_fd,
 			 uint64_t *ret_number);

@@ -132,6 +132,10 @@ bool control_client_meets(struct client *client, const struct access_need *need)
 /* Root must not have logged in as somebody else. False: the request has been refused. */
 bool control_client_is_root(struct client *client, const char *verb);
 
+/* owner_limits.c: the request of an owner harms no other VM. False: it has been refused. */
+bool control_owner_is_modest(struct client *client, const struct access_need *need,
+			     const Wire__Vm *vm);
+
 /* client_grants.c: the verb "access", which says what somebody may do, and by which grant. */
 void control_client_tell_access(struct client *client, const json_t *request);
 /* The grants that the client holds, as the verb "grants" shows them. */

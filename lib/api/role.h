@@ -38,6 +38,9 @@ enum vm_right {
 	VM_RIGHTS
 };
 
+/* From so many percent on, the rest of a volume is for the guests, and not for owners. */
+enum { OWNERS_FULL_PERCENT = 80 };
+
 static inline const char *vm_right_word(enum vm_right right)
 {
 	static const char *const words[] = { "none", "use", "move", "keep" };

@@ -11,12 +11,14 @@ KEEP = {"vm snapshot add", "vm snapshot revert", "vm snapshot remove", "vm backu
         "vm cd eject"}
 ALLOWED = {"owner": USE | KEEP, "mover": USE | {"vm migrate", "vm cancel"}}
 SECRETS = {name: (FOLDER / name).read_text().strip() for name in ALLOWED}
+BODIES = {"put /v1/vms/{name}": {"settings": {"tags": "db"}}}
 VALUES = {"keys": "a=b", "size": "1G", "time": "1s", "seconds": "1", "address": "192.0.2.1", "operation": "1", "incident": "1"}
 
 
 def ask(key, **request):
-    with send("POST /v1/request", request, key=SECRETS[key]) as response:
-        return json.loads(response.read().splitlines()[-1])
+    with send("POST /v1/request", {"id": 1, **request}, key=SECRETS[key]) as response:
+        answer = json.loads(response.read().splitlines()[-1])
+    return {"error": answer} if "code" in answer else answer
 
 
 def words_for(command, vm):
@@ -56,23 +58,24 @@ class Scopes(GateTest):
                     with self.subTest(key=key, words=words):
                         answer = ask(key, do="run", args=words)
                         error = answer.get("error") or (answer["data"]["result"] or {}).get("error", {})
-                        # A CD that is not listed is denied to an owner, too.
-                        is_open = vm == "mine" and command["words"] in allowed - {"vm cd insert"}
+                        is_open = vm == "mine" and command["words"] in allowed
                         self.assertEqual(error.get("code") == "denied", not is_open, answer)
 
     def test_each_route(self):
         with send("GET /v1/openapi.json") as response:
             paths = json.load(response)["paths"]
-        tried = 0
+        tried, point = 0, self.expect(200, "GET /v1/vms/theirs/restore-points")[0]["point"]
         for path, methods in paths.items():
             for method, operation in methods.items():
                 if method == "get" or path.startswith(("/v1/commands/", "/v1/request")):
                     continue
                 schema = operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("schema", {})
-                real = re.sub(r"{\w+}", "x", re.sub(r"/vms/{\w+}", "/vms/theirs", path))
+                real = re.sub(r"/vms/{\w+}", "/vms/theirs", path).replace("/settings/{name}", "/settings/balance.mode")
+                real = re.sub(r"{\w+}", "x", real.replace("{point}", point))
+                body = BODIES.get(f"{method} {path}", sample(schema) if "type" in schema else {})
                 for key in ALLOWED:
                     with self.subTest(key=key, call=f"{method} {path}"):
-                        with send(f"{method.upper()} {real}", sample(schema) if "type" in schema else {}, key=SECRETS[key]) as response:
+                        with send(f"{method.upper()} {real}", body, key=SECRETS[key]) as response:
                             self.assertIn(response.status, (400, 403, 422), response.read()[:300])
                             tried += response.status == 403
         self.assertGreater(tried, 60)

@@ -22,7 +22,7 @@ as() { lab exec n1 setpriv --reuid "$1" --regid 65534 --init-groups /var/cluster
 by_relay() { # USER WORDS...
 	local answer
 	answer=$(python3 -c 'import json, sys; print(json.dumps({"id": 1, "do": "run", "args": sys.argv[1:]}))' "${@:2}" | as "$1" relay)
-	echo "$answer"
+	echo "$answer" >&2
 	return "$(field 'd["data"]["exit"] if d["ok"] else 7 if d["error"]["code"] == "denied" else 1' <<<"$answer")"
 }
 disk_of() { vm_of "$1" 'd["essence"]["disks"][-1]["source"]'; }
@@ -54,10 +54,12 @@ has "the check" "Start, stop, screen +no" "$(ctl access check ann theirs)"
 has "what ann sees" "theirs" "$(as ann vm list)"
 
 note "an owner repairs its VM"
+until_true "the free space is known" by_relay ann vm snapshot add mine good --plan
 done_ by_relay ann vm snapshot add mine good
 done_ by_relay ann vm snapshot revert mine good --stop --yes
 done_ as ann vm snapshot remove mine good --yes
 done_ by_relay ann vm backup now mine
+refused 1 "less than 60 minutes old" as ann vm backup now mine
 done_ as ann vm stop mine --force
 old=$(disk_of mine)
 for more in "--as other" "--in-place --volume shared" "--in-place --trust" "--in-place --from /var" "--disk vda --to /etc/x" ""; do
@@ -131,8 +133,12 @@ done_ ctl volume add small "dir:$scratch/small" --declared-shared
 guests+=(tight)
 done_ ctl vm add tight --memory 64M --firmware bios --disk small:8M --stopped --set tags=db --set owners=n1
 until_true "a snapshot is possible" by_relay ann vm snapshot add tight x --plan
+done_ lab exec n1 sh -c "head -c 8M /dev/urandom >$scratch/random && qemu-img convert -n $scratch/random -O qcow2 $(disk_of tight)"
+done_ ctl vm backup now tight
+done_ lab exec n1 fallocate -l 67M "$scratch/small/filler"
+refused 1 "may fill small only to 80 %" by_relay ann vm backup restore tight --in-place --yes
 done_ lab exec n1 fallocate -l 75M "$scratch/small/filler"
-is_refused_as_full() { [[ $(by_relay ann vm snapshot add tight x --plan) == *"% full"* ]]; }
+is_refused_as_full() { [[ $(by_relay ann vm snapshot add tight x --plan 2>&1) == *"% full"* ]]; }
 until_true "the volume is too full for an owner" is_refused_as_full
 refused 1 "% full" as ann vm snapshot add tight x
 done_ ctl vm snapshot add tight x --plan
