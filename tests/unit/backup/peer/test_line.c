@@ -281,6 +281,27 @@ static void test_partial_points(void)
 	sites_end();
 }
 
+/* The second point is the last scheduled one. */
+static void test_points_by_hand(void)
+{
+	sites_begin();
+	site_listen(B, A);
+	site_write(A, 0, 10 * MIB, 1);
+	site_point(A, NULL);
+	site_lengthen(A, BACKUP_BATCH + 3);
+	step(A, 0, NULL);
+	CU_ASSERT(shell("sed -i '1s/{/{\"by_hand\":true,/' " A_VM "/*-[3-9]/backup.json " A_VM
+			"/*0800-[12][0-9]/backup.json"));
+	copy_as_sent();
+	CU_ASSERT(shell("rm -r " B_VM "/%s", A->point));
+	site_replica.keep = 1;
+	CU_ASSERT(site_send(A, B));
+	while (site_count(B) > 3)
+		clock_sleep(10);
+	CU_ASSERT(site_has(B, A->point) && site_has(B, "2027-01-15T0800-2"));
+	sites_end();
+}
+
 static void test_retention(void)
 {
 	sites_begin();
@@ -760,6 +781,6 @@ UNIT_MAIN("peer/line", { "token", test_token }, { "increments", test_increments 
 	  { "deferring", test_deferring }, { "resume", test_resume }, { "disks", test_disks },
 	  { "cuts", test_cuts }, { "stall and kill", test_stall_and_kill },
 	  { "two senders", test_two_senders }, { "full store", test_full_store },
-	  { "partial points", test_partial_points },
+	  { "partial points", test_partial_points }, { "points by hand", test_points_by_hand },
 	  { "room", test_room }, { "questions", test_questions }, { "strangers", test_strangers },
 	  { "long work", test_long_work })

@@ -471,6 +471,25 @@ static void test_first_of_each_period(void)
 	sites_end();
 }
 
+/* The third point is the first of its month, and the fourth the first that a schedule has made. */
+static void test_backup_by_hand(void)
+{
+	begin();
+	for (int i = 0; i < 5; i++)
+		step();
+	site_stop(&B->receiver);
+	CU_ASSERT(shell(VAULT "setup --keep 2m", sites_build));
+	set_arrival(2, 400);
+	set_arrival(3, 300);
+	set_arrival(4, 300);
+	set_arrival(5, 200);
+	set_arrival(6, 200);
+	CU_ASSERT(shell("sed -i '1s/{/{\"by_hand\":true,/' " B_VM "/*0800-3/backup.json"));
+	expire_until(4);
+	CU_ASSERT(site_has(B, "2027-01-15T0800-3") && site_has(B, "2027-01-15T0800-4"));
+	sites_end();
+}
+
 static void test_silence_and_wrong_clocks(void)
 {
 	begin();
@@ -589,5 +608,6 @@ UNIT_MAIN("vault", { "setup", test_setup }, { "harm", test_harm }, { "expiry", t
 	  { "forged times", test_forged_times }, { "long chain", test_long_chain },
 	  { "room", test_room },
 	  { "first-of-each-period", test_first_of_each_period },
+	  { "backup-by-hand", test_backup_by_hand },
 	  { "silence-and-wrong-clocks", test_silence_and_wrong_clocks },
 	  { "fetch", test_fetch })
