@@ -46,7 +46,8 @@ note "it joins, and builds the switch"
 lab exec n2 mv /etc/corosync/corosync.conf{.removed,}
 done_ lab exec n2 sh -ec "$(sed -n '/^### Begin again/,/^Do not skip/s/^    //p' "$lab_home/../../doc/first-cluster.md")"
 take_token n1
-done_ ctl_on n2 join "$helper_address" --token "$token"
+# On a slow machine libvirt starts later than the command waits, which then says to repeat it.
+until_true "n2 has joined" ctl_on n2 join "$helper_address" --token "$token"
 until_true "both cards of n2 are in the group" aggregates n2 2
 until_true "dmz is proven" proven_on "n1 n2"
 

@@ -298,6 +298,13 @@ static void test_points_by_hand(void)
 	CU_ASSERT(site_send(A, B));
 	while (site_count(B) > 3)
 		clock_sleep(10);
+	/* The removal holds the lock until the last point of its batch has gone. */
+	for (int lock = -1; lock < 0; clock_sleep(10)) {
+		_cleanup_(buf_free) struct buf why = { 0 };
+
+		if (backup_lock(B_VM, BACKUP_LOCK_EXCLUSIVE, &lock, &why) == 0)
+			close(lock);
+	}
 	CU_ASSERT(site_has(B, A->point) && site_has(B, "2027-01-15T0800-2"));
 	sites_end();
 }
