@@ -235,6 +235,12 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/volume/witness_call.h \
 	%D%/volume/scan_luns.c \
 	%D%/volume/scan_luns.h \
+	%D%/find/find.c \
+	%D%/find/find.h \
+	%D%/find/iscsi.c \
+	%D%/find/nfs.c \
+	%D%/find/nfs_session.c \
+	%D%/find/nfs_session.h \
 	%D%/volume/step_process.c \
 	%D%/volume/step_process.h
 
@@ -275,6 +281,10 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-ring
 pkglibexec_PROGRAMS += %D%/clusterd-agent-volume
 %C%_clusterd_agent_volume_SOURCES = %D%/volume/main.c
 %C%_clusterd_agent_volume_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
+
+pkglibexec_PROGRAMS += %D%/clusterd-find-storage
+%C%_clusterd_find_storage_SOURCES = %D%/find/main.c
+%C%_clusterd_find_storage_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-libvirt-repair
 %C%_clusterd_libvirt_repair_SOURCES = %D%/repair/main.c
@@ -371,6 +381,7 @@ unit_tests += \
 	tests/unit/agents/vm/test_trouble \
 	tests/unit/agents/vm/test_graphics_address \
 	tests/unit/agents/volume/test_scan_luns \
+	tests/unit/agents/find/test_iscsi \
 	tests/unit/agents/common/test_serve \
 	tests/unit/agents/vm/test_net_counters \
 	tests/unit/agents/vm/test_node_facts \

@@ -218,6 +218,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm_snapshot.c \
 	%D%/cmd/volume.c \
 	%D%/cmd/volume_devices.c \
+	%D%/cmd/volume_find.c \
 	%D%/cmd/volume_existing.c \
 	%D%/cmd/volume_existing.h \
 	%D%/cmd/volume_grow.c \

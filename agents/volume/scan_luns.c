@@ -92,28 +92,59 @@ static void take_content(const struct lun_content *content, struct found *found)
 		memcpy(found->what, content->what, sizeof(found->what));
 }
 
-static void look_into(const struct scan_place *place, const char *path, const char *cluster,
-		      struct found *found)
+static void take_failure(int error, struct found *found)
 {
-	_cleanup_(lun_closep) struct lun *lun = NULL;
+	found->content = error == -ENOSPC ? WIRE__SEEN_LUN__CONTENT__OTHER
+					  : WIRE__SEEN_LUN__CONTENT__SILENT;
+	snprintf(found->what, sizeof(found->what), "%s",
+		 error == -ENOSPC ? "it is too small for a volume" : strerror(-error));
+}
+
+static void read_lun(struct lun *lun, const char *cluster, struct found *found)
+{
 	struct lun_content content;
 	bool aborts = true;
-	int r = place->open(path, &lun);
+	int r = read_keys(lun, cluster, found);
 
-	if (r == 0)
-		r = read_keys(lun, cluster, found);
 	if (r == 0 && !found->no_reservations && pr_read_aborts(lun_scsi(lun), &aborts) == 0)
 		found->no_abort = !aborts;
 	if (r == 0)
 		r = lun_identify(lun, cluster, 0, &content);
-	if (r == 0) {
+	if (r == 0)
 		take_content(&content, found);
-		return;
-	}
-	found->content = r == -ENOSPC ? WIRE__SEEN_LUN__CONTENT__OTHER
-				      : WIRE__SEEN_LUN__CONTENT__SILENT;
-	snprintf(found->what, sizeof(found->what), "%s",
-		 r == -ENOSPC ? "it is too small for a volume" : strerror(-r));
+	else
+		take_failure(r, found);
+}
+
+static void look_into(const struct scan_place *place, const char *path, const char *cluster,
+		      struct found *found)
+{
+	_cleanup_(lun_closep) struct lun *lun = NULL;
+	int r = place->open(path, &lun);
+
+	if (r == 0)
+		read_lun(lun, cluster, found);
+	else
+		take_failure(r, found);
+}
+
+static void give_found(struct found *found, Wire__SeenLun *lun)
+{
+	found->what[sizeof(found->what) - 1] = '\0';
+	wire_text_line(found->what);
+	lun->content = (Wire__SeenLun__Content)found->content;
+	lun->no_reservations = found->no_reservations != 0;
+	lun->no_abort = found->no_abort != 0;
+	lun->volume = found->volume;
+	wire_set(&lun->what, found->what);
+}
+
+void seen_look_into(struct lun *lun, const char *cluster, Wire__SeenLun *seen)
+{
+	struct found found = { 0 };
+
+	read_lun(lun, cluster, &found);
+	give_found(&found, seen);
 }
 
 /* ---------------------------------------------------------------- all of them */
@@ -164,15 +195,8 @@ static void lun_scan_collect(struct look *look, Wire__SeenLun *lun)
 	struct found found;
 
 	if (read(look->answer, &found, sizeof(found)) == sizeof(found) &&
-	    found.content <= WIRE__SEEN_LUN__CONTENT__OTHER) {
-		found.what[sizeof(found.what) - 1] = '\0';
-		wire_text_line(found.what);
-		lun->content = (Wire__SeenLun__Content)found.content;
-		lun->no_reservations = found.no_reservations != 0;
-		lun->no_abort = found.no_abort != 0;
-		lun->volume = found.volume;
-		wire_set(&lun->what, found.what);
-	}
+	    found.content <= WIRE__SEEN_LUN__CONTENT__OTHER)
+		give_found(&found, lun);
 	close(look->answer);
 	look->answer = -1;
 	waitpid(look->pid, NULL, 0);

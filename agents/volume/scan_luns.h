@@ -26,4 +26,7 @@ struct scan_place {
  */
 Wire__Seen *seen_look(const struct scan_place *place, const char *cluster, uint64_t timeout_ms);
 
+/* Fills in what is on one LUN that is open already. It blocks as long as the LUN does. */
+void seen_look_into(struct lun *lun, const char *cluster, Wire__SeenLun *seen);
+
 #endif

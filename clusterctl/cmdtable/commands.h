@@ -55,6 +55,7 @@ command_fn cmd_cpu_list, cmd_cpu_baseline, cmd_cpu_show, cmd_cpu_check;
 command_fn cmd_volume_list, cmd_volume_add, cmd_volume_remove, cmd_volume_show;
 command_fn cmd_volume_online, cmd_volume_offline, cmd_volume_maintenance, cmd_volume_move;
 command_fn cmd_volume_set, cmd_volume_devices, cmd_volume_grow, cmd_volume_vms, cmd_volume_mark;
+command_fn cmd_volume_find;
 command_fn cmd_settings_get, cmd_settings_set;
 command_fn cmd_operation_list, cmd_operation_show, cmd_operation_wait, cmd_operation_cancel;
 command_fn cmd_plan, cmd_what_if, cmd_balance, cmd_consolidate, cmd_headroom;

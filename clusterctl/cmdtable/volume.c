@@ -48,6 +48,23 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl volume devices",
 	},
 	{
+		.words = "volume find",
+		.args = { { "SERVER", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "only", "iscsi|nfs", "search only for this kind of storage" },
+			{ "user", "NAME", "CHAP user name for logging in to the array" },
+			ASK_PASSWORD,
+			READ_SECRETS,
+		},
+		.run = cmd_volume_find,
+		.brief = "list the iSCSI LUNs and NFS exports of a server",
+		.help = "Asks a server which iSCSI targets, LUNs and NFS exports it offers to this "
+			"node, and shows what they hold and the commands that add them as volumes. "
+			"It writes nothing, and leaves the node's sessions and mounts alone.",
+		.example = "  clusterctl volume find nas1\n"
+			   "  clusterctl volume find 192.0.2.20:3260 --user nodes --ask-secret",
+	},
+	{
 		.words = "volume add",
 		.args = { { "NAME", CLI_TEXT, CLI_ONE }, { "WHERE", CLI_TEXT, CLI_OPTIONAL } },
 		.options = {

@@ -14,8 +14,7 @@
 enum { PAGE_SIZE_MAX = 1024, PROBE_MS = 10000 };
 enum { BY_VENDOR = 1, BY_EUI = 2, BY_NAA = 3, BY_NAME = 8 }; /* SPC-4 7.8.6: designator types */
 
-/* The array admits a node by the name that open-iscsi uses. */
-static int read_initiator(const char *root, char ret[ISCSI_TARGET_SIZE], char *why)
+int iscsi_probe_initiator(const char *root, char ret[ISCSI_TARGET_SIZE], char *why)
 {
 	_cleanup_(freep) char *path = mem_printf("%s/etc/iscsi/initiatorname.iscsi", root);
 	FILE *file = fopen(path, "re");
@@ -51,7 +50,21 @@ static void spell_designator(const uint8_t *designator, char ret[VOLUME_WWID_SIZ
 	}
 }
 
-/* 1: the unit has that WWID. 0: it has not, and ret_other has one of its own. */
+/* Linux names a unit by the designator with the highest rank; 0: this one is not of the unit. */
+static int rank_designator(const uint8_t *designator)
+{
+	int type = designator[1] & 0x3F, size = designator[3];
+
+	if (!size)
+		return 0;
+	if (type == BY_NAA)
+		return (const int[16]){ [6] = 8, [5] = 5, [4] = 4, [3] = 1 }[designator[4] >> 4];
+	if (type == BY_EUI)
+		return size == 16 ? 7 : size == 12 ? 6 : size == 8 ? 3 : 0;
+	return type == BY_NAME ? 9 : type == BY_VENDOR;
+}
+
+/* 1: the unit has that WWID. 0: it has not, and ret_other has its own, if it has any. */
 static int has_wwid(struct scsi *scsi, const char *wwid, char ret_other[VOLUME_WWID_SIZE])
 {
 	uint8_t page[PAGE_SIZE_MAX] = { 0 };
@@ -63,7 +76,7 @@ static int has_wwid(struct scsi *scsi, const char *wwid, char ret_other[VOLUME_W
 		.timeout_ms = PROBE_MS,
 	};
 	char one[VOLUME_WWID_SIZE];
-	int r = scsi_run(scsi, &inquiry, NULL);
+	int r = scsi_run(scsi, &inquiry, NULL), best = 0;
 	size_t end = 4 + (size_t)(page[2] << 8 | page[3]);
 
 	if (r < 0)
@@ -73,14 +86,22 @@ static int has_wwid(struct scsi *scsi, const char *wwid, char ret_other[VOLUME_W
 		spell_designator(page + at, one);
 		if (wwid_same(one, wwid))
 			return 1;
-		if (*one && (strncmp(ret_other, "naa.", 4) != 0 || strncmp(one, "naa.", 4) == 0))
+		if (*one && rank_designator(page + at) > best) {
+			best = rank_designator(page + at);
 			memcpy(ret_other, one, sizeof(one));
+		}
 	}
 	/* The text is the array's. */
 	for (char *c = ret_other; *c; c++)
 		if (*c < ' ' || *c > '~')
 			*c = '?';
 	return 0;
+}
+
+int iscsi_probe_wwid(struct scsi *scsi, char ret[VOLUME_WWID_SIZE])
+{
+	*ret = '\0';
+	return has_wwid(scsi, "", ret);
 }
 
 static int probe_portal(const struct volume_iscsi *iscsi, const char *initiator,
@@ -122,7 +143,7 @@ int iscsi_probe_portals(const char *root, const struct volume_iscsi *now, const 
 {
 	char initiator[ISCSI_TARGET_SIZE];
 	bool works = false;
-	int r = read_initiator(root, initiator, why);
+	int r = iscsi_probe_initiator(root, initiator, why);
 
 	if (r == 0 && now->no_password && *now->no_password) {
 		snprintf(why, VOLUME_WHY_SIZE, "%s", now->no_password);

@@ -7,6 +7,14 @@
 #define CSV_STORAGE_ISCSI_PROBE_H
 
 #include "csv/iscsi_target.h"
+#include "csv/status.h"
+#include "csv/storage/scsi.h"
+
+/* The name by which arrays admit this node: that of open-iscsi. -ENOENT and a sentence. */
+int iscsi_probe_initiator(const char *root, char ret[ISCSI_TARGET_SIZE], char *why);
+
+/* The WWID that the kernel would give the unit; "" if it has none. */
+int iscsi_probe_wwid(struct scsi *scsi, char ret[VOLUME_WWID_SIZE]);
 
 /*
  * Whether the portals of next can replace those of now, which has the login: each new one leads to

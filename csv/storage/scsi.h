@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/argv.h"
 #include "base/cleanup.h"
 
 struct scsi;
@@ -57,8 +58,19 @@ struct scsi_portal {
 	const char *user, *password;	/* CHAP; NULL: none */
 	uint32_t isid;		/* the same value gives the same nexus as before; 0: a new one */
 	uint32_t timeout_ms;	/* to connect, and to log in; 0: 5000 */
+	bool any_unit;		/* the unit need not exist, or be ready */
 };
 int scsi_open_iscsi(const struct scsi_portal *portal, struct scsi **ret);
+
+/* Each item has the name of a target, and then its portals as ADDRESS:PORT. */
+struct scsi_targets {
+	struct argv *items;
+	size_t n;
+};
+/* Asks a portal for its targets, by a session of its own. The portal's target must be NULL. */
+int scsi_discover_iscsi(const struct scsi_portal *portal, struct scsi_targets *ret);
+void scsi_targets_free(struct scsi_targets *targets);
+
 /* Commands carried out by a test. Takes context. */
 struct scsi *scsi_new(const struct scsi_transport *transport, void *context);
 void scsi_close(struct scsi *scsi);

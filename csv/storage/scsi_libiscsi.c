@@ -34,6 +34,7 @@ struct session {
 	bool answered;
 	int status;        /* of the answer */
 	uint32_t response; /* of a reset */
+	struct scsi_targets targets; /* of a discovery */
 };
 
 /* 0: answered. */
@@ -181,6 +182,7 @@ static void close_session(void *context)
 
 	iscsi_destroy_context(session->iscsi);
 	forget_task(session);
+	scsi_targets_free(&session->targets);
 	free(session);
 }
 
@@ -237,9 +239,10 @@ static int log_in(struct session *session, const struct scsi_portal *portal)
 	int r;
 
 	iscsi_set_noautoreconnect(iscsi, 1);
-	iscsi_set_session_type(iscsi, ISCSI_SESSION_NORMAL);
+	iscsi_set_session_type(iscsi, portal->target ? ISCSI_SESSION_NORMAL
+						     : ISCSI_SESSION_DISCOVERY);
 	iscsi_set_header_digest(iscsi, ISCSI_HEADER_DIGEST_NONE_CRC32C);
-	if (iscsi_set_targetname(iscsi, portal->target) < 0)
+	if (portal->target && iscsi_set_targetname(iscsi, portal->target) < 0)
 		return -EINVAL;
 	if (portal->isid)
 		iscsi_set_isid_random(iscsi, portal->isid, 0);
@@ -268,11 +271,9 @@ static int find_unit(struct scsi *scsi)
 	return r == -EBADE ? 0 : r;
 }
 
-int scsi_open_iscsi(const struct scsi_portal *portal, struct scsi **ret)
+static int open_session(const struct scsi_portal *portal, struct session **ret)
 {
-	static const struct scsi_transport transport = { run_command, reset_unit, close_session };
 	struct session *session = mem_new(struct session);
-	struct scsi *scsi;
 	int r;
 
 	session->lun = portal->lun;
@@ -286,12 +287,77 @@ int scsi_open_iscsi(const struct scsi_portal *portal, struct scsi **ret)
 		close_session(session);
 		return r;
 	}
+	*ret = session;
+	return 0;
+}
+
+int scsi_open_iscsi(const struct scsi_portal *portal, struct scsi **ret)
+{
+	static const struct scsi_transport transport = { run_command, reset_unit, close_session };
+	struct session *session;
+	struct scsi *scsi;
+	int r = open_session(portal, &session);
+
+	if (r < 0)
+		return r;
 	scsi = scsi_new(&transport, session);
-	r = find_unit(scsi);
+	r = portal->any_unit ? 0 : find_unit(scsi);
 	if (r < 0) {
 		scsi_close(scsi);
 		return r;
 	}
 	*ret = scsi;
 	return 0;
+}
+
+/* ---------------------------------------------------------------- discovery */
+
+void scsi_targets_free(struct scsi_targets *targets)
+{
+	for (size_t i = 0; i < targets->n; i++)
+		argv_free(&targets->items[i]);
+	free(targets->items);
+	*targets = (struct scsi_targets){ 0 };
+}
+
+/* The library's list lasts only for this call. Its portals end in the tag of their group. */
+static void on_targets(struct iscsi_context *iscsi, int status, void *data, void *private_data)
+{
+	const struct iscsi_discovery_address *first = status == SCSI_STATUS_GOOD ? data : NULL;
+	struct scsi_targets *targets = &((struct session *)private_data)->targets;
+	size_t n = 0;
+
+	scsi_targets_free(targets);
+	for (auto target = first; target; target = target->next)
+		n++;
+	targets->items = mem_new_array(struct argv, n);
+	for (auto target = first; target; target = target->next) {
+		struct argv *words = &targets->items[targets->n++];
+
+		argv_add(words, target->target_name);
+		for (auto at = target->portals; at; at = at->next)
+			argv_addf(words, "%.*s", (int)strcspn(at->portal, ","), at->portal);
+	}
+	on_answer(iscsi, status, data, private_data);
+}
+
+int scsi_discover_iscsi(const struct scsi_portal *portal, struct scsi_targets *ret)
+{
+	struct session *session;
+	int r = open_session(portal, &session);
+
+	if (r < 0)
+		return r;
+	session->answered = false;
+	r = iscsi_discovery_async(session->iscsi, on_targets, session) < 0
+		    ? -EIO
+		    : finish_request(session, portal->timeout_ms ?: LOGIN_MS);
+	if (r == 0 && session->status != SCSI_STATUS_GOOD)
+		r = -EIO;
+	if (r == 0) {
+		*ret = session->targets;
+		session->targets = (struct scsi_targets){ 0 };
+	}
+	close_session(session);
+	return r;
 }
