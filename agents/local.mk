@@ -260,8 +260,12 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-fence
 %C%_clusterd_agent_fence_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-probe
-%C%_clusterd_agent_probe_SOURCES = %D%/probe/log_part.c %D%/probe/log_part.h %D%/probe/main.c
+%C%_clusterd_agent_probe_SOURCES = %D%/probe/log_part.c %D%/probe/log_part.h %D%/probe/main.c \
+	%D%/probe/host_devices.c %D%/probe/host_devices.h
 %C%_clusterd_agent_probe_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
+unit_tests += tests/unit/agents/probe/test_host_devices
+tests_unit_agents_probe_test_host_devices_SOURCES = tests/unit/agents/probe/test_host_devices.c \
+	%D%/probe/host_devices.c
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-backup
 %C%_clusterd_agent_backup_SOURCES = %D%/backup/main.c

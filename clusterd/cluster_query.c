@@ -12,7 +12,7 @@
 #include "process/clock.h"
 #include "wire/message.h"
 
-enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__IMAGES + 1, LOOKS_MAX = 4 };
+enum { NODES = 64, SUBJECTS = WIRE__SURVEY__SUBJECT__HOST_DEVICES + 1, LOOKS_MAX = 4 };
 /* An answer waits for an open epoch as long as it can still count. */
 enum { AGAIN_MS = 50, AGAIN_FOR_MS = SURVEY_MS - SURVEY_LOOK_MS };
 

@@ -12,7 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agents/common/addresses.h"
 #include "agents/common/serve.h"
+#include "agents/probe/host_devices.h"
 #include "agents/probe/log_part.h"
 #include "agents/vm/definition_trial.h"
 #include "agents/vm/image_headers.h"
@@ -234,6 +236,11 @@ static int probe_request_answer(struct channel *channel, uint64_t id,
 		reply.seen = log_part_read(survey->log, NULL);
 	} else if (survey->images) {
 		reply.seen = image_headers_read(survey->images);
+	} else if (survey->subject == WIRE__SURVEY__SUBJECT__HOST_DEVICES) {
+		_cleanup_(argv_free) struct argv addressed = { 0 };
+
+		addresses_interfaces(&addressed);
+		reply.seen = host_devices_list(place->root, &addressed);
 	} else {
 		probes_run(place, survey, &findings);
 		reply.seen = findings_to_reply(survey->subject, &findings);

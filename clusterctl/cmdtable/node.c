@@ -42,6 +42,18 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl node show n1",
 	},
 	{
+		.words = "node devices",
+		.role = ROLE_READER,
+		.args = { { "NAME", CLI_NODE, CLI_OPTIONAL } },
+		.run = cmd_node_devices,
+		.brief = "list PCI and USB devices for passthrough",
+		.help = "Lists the PCI and USB devices of one node or of all nodes, with their "
+			"IOMMU groups. It shows whether the node itself or a VM uses a device, and "
+			"what keeps a VM from getting it. A VM's spec takes the text in the column "
+			"DEVICE as one of its host_devices.",
+		.example = "  clusterctl node devices n1",
+	},
+	{
 		.words = "node load-history",
 		.role = ROLE_READER,
 		.args = { { "NAME", CLI_NODE, CLI_ONE } },

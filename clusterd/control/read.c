@@ -499,6 +499,8 @@ static json_t *answer_of(const struct read_request *reading, const struct view_s
 		json_object_del(json, "luns");
 	if (!reading->log)
 		json_object_del(json, "log");
+	if (reading->verb->subject != WIRE__SURVEY__SUBJECT__HOST_DEVICES)
+		json_object_del(json, "host_devices");
 	return json;
 }
 
@@ -623,6 +625,7 @@ static const struct verb verbs[] = {
 	{ "site-vms", 0, 0, page_list, WIRE__TABLE__TABLE_VM, &view_site_vm },
 	{ "devices", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__LUNS },
 	{ "hosts", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__HOST },
+	{ "host-devices", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__HOST_DEVICES },
 	{ "links", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__NETWORK },
 	{ "ports", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__PORTS },
 	{ "echo", 0, 0, page_survey, .subject = WIRE__SURVEY__SUBJECT__ECHO },

@@ -151,6 +151,7 @@ static const struct limit limits[] = {
 	{ NULL, "leases", 0, 512, false },
 	{ "BeatsOrder", "guests", 0, 65536, false },
 	{ "Seen", "findings", 0, 512, false },
+	{ "Seen", "host_devices", 0, 256, false },
 	{ "LogPart", "gzip", 32 * 1024, 0, false },
 	{ "HistoryPart", "points", 32 * 1024, 0, false },
 	{ "FenceTarget", "told", 0, 4, false },

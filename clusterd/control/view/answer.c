@@ -33,6 +33,19 @@ static const struct view_field lun_fields[] = {
 };
 static const struct view_table lun_table = { "LUN", &wire__seen_lun__descriptor, lun_fields };
 
+static const struct view_field host_device_fields[] = {
+	{ "id", TEXT, "its name in a VM's spec, such as `pci 0000:81:00.0` or `usb 046d:c52b`" },
+	{ "name", TEXT, "its vendor and model" },
+	{ "kind", TEXT, "its class, such as `Ethernet controller`" },
+	{ "driver", TEXT, "the driver of a PCI device; `\"\"`: none" },
+	{ "iommu_group", TEXT, "the IOMMU group of a PCI device; `\"\"`: none" },
+	{ "use", TEXT, "what the node itself uses it for; `\"\"`: no use was found" },
+	{ "ready", BOOLEAN, "a VM that needs it may be placed on the node" },
+	{ 0 },
+};
+static const struct view_table host_device_table = { "Host device", &wire__seen_device__descriptor,
+						     host_device_fields };
+
 static const struct view_field finding_fields[] = {
 	{ "name", TEXT, "what was checked" },
 	{ "of", TEXT, "the object that was checked, such as a directory" },
@@ -74,7 +87,9 @@ static const struct view_field answer_fields[] = {
 	  view_added },
 	{ "why", TEXT, "why the node has no results" },
 	{ "luns", OBJECTS, "only for `devices`: the LUNs that it sees", .of = &lun_table },
-	{ "left_out", NUMBER, "how many more LUNs there are" },
+	{ "host_devices", OBJECTS, "only for `host-devices`: its PCI and USB devices",
+	  .of = &host_device_table },
+	{ "left_out", NUMBER, "how many more LUNs or devices there are" },
 	{ "findings", OBJECTS, "the node's findings", .of = &finding_table },
 	{ "log", OBJECT, "only for `log`: the requested part of the log", .of = &log_part_table },
 	{ 0 },

@@ -26,7 +26,7 @@ static const struct decision {
 	  "status,survives,switch list,switch show,validate guests status,vm backup list,"
 	  "vm disk list,vm dumpxml,vm list,vm load-history,vm nic list,vm show,"
 	  "vm snapshot list,vm spec,volume content,volume devices,volume list,volume show,"
-	  "volume vms,why vm,why-not" },
+	  "volume vms,why vm,why-not,node devices" },
 	{ ROLE_OPERATOR, ROLE_READER, VM_RIGHT_NONE,
 	  "balance,consolidate,node drain" },
 	{ ROLE_OPERATOR, ROLE_OPERATOR, VM_RIGHT_MOVE,
