@@ -25,6 +25,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/load_history.c \
 	%D%/cmd/maintain.c \
 	%D%/cmd/maintain_start.c \
+	%D%/cmd/node_devices.c \
+	%D%/cmd/node_shutdown.c \
 	%D%/cmd/node_updates.c \
 	%D%/cmd/relay.c \
 	%D%/cmd/rule.c \

@@ -151,8 +151,10 @@ static const struct phrase {
 	  "Then you can power the node off. If a node is already off but the cluster cannot verify "
 	  "that: node confirm-dead NAME" },
 	{ "node reboot", "node drain NAME --shutdown", false, "Then reboot it: systemctl reboot" },
-	{ "node shutdown", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
-	{ "node poweroff", "node drain NAME --shutdown", false, "Then: systemctl poweroff" },
+	{ "shutdown", "vm stop NAME", false,
+	  "To shut a node down: node shutdown NAME. To stop all VMs: cluster stop" },
+	{ "node poweroff", "node shutdown NAME", false, "It drains the node first" },
+	{ "volume discover", "volume find", true },
 	{ "node history", "node load-history NAME", false,
 	  "That command shows the node's load. To see what has happened to the node: events" },
 	{ "node cordon", "node set NAME placement=no" },

@@ -36,7 +36,7 @@ static void show_hindrances(struct ctl *ctl, struct table *head, const json_t *r
 		may_wait = true;
 		waits_for_vms |= !field_is(turn, "step", "checking");
 	}
-	if (may_wait)
+	if (may_wait && !field_true(run, "power_off"))
 		flaws_of_cluster(ctl, flaws);
 	json_object_del(flaws, FLAW_UNKNOWN);
 	if (!waits_for_vms)
@@ -47,14 +47,17 @@ static void show_hindrances(struct ctl *ctl, struct table *head, const json_t *r
 		show_line(head, "stops", "if that lasts longer than the setting maintain.settle_s");
 }
 
-static void add_step_cell(struct table *table, const json_t *turn, bool is_cancelled)
+static void add_step_cell(struct table *table, const json_t *run, const json_t *turn)
 {
+	bool is_cancelled = field_is(run, "state", "cancelled");
+	bool powers_off = field_true(run, "power_off") && field_is(turn, "step", "rebooting");
+
 	if (is_cancelled && field_is(turn, "step", "waiting"))
 		table_cell(table, "not started");
 	else
 		table_cellf(table, "%s%s%s",
 			    is_cancelled && is_midway(turn) ? "cancelled while " : "",
-			    field_text(turn, "step"),
+			    powers_off ? "powering off" : field_text(turn, "step"),
 			    *field_text(turn, "reason") ? " (failed)" : "");
 }
 
@@ -80,7 +83,7 @@ static void show_maintenance(struct ctl *ctl, const json_t *run)
 		json_int_t since_ms = field_number(turn, "since_ms");
 
 		table_cell(table, field_text(turn, "node_name"));
-		add_step_cell(table, turn, field_is(run, "state", "cancelled"));
+		add_step_cell(table, run, turn);
 		table_cell(table, since_ms ? show_time(time, since_ms) : "-");
 	}
 	table_write(head, stdout, ctl->colour);

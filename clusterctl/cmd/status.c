@@ -89,11 +89,12 @@ static void print_changed(const json_t *nodes)
 static void print_maintenance(const json_t *status)
 {
 	const json_t *run = json_object_get(status, "maintenance");
+	const char *work = field_true(run, "power_off") ? "node shutdown" : "patching";
 
 	if (field_is(run, "state", "running"))
-		printf("patching in progress: see clusterctl maintain status\n");
+		printf("%s in progress: see clusterctl maintain status\n", work);
 	else if (field_is(run, "state", "paused"))
-		printf("patching paused: run clusterctl maintain resume or maintain cancel\n");
+		printf("%s paused: run clusterctl maintain resume or maintain cancel\n", work);
 }
 
 static void print_balance_pause(const json_t *status)

@@ -28,6 +28,7 @@ command_fn cmd_vm_snapshot_remove, cmd_vm_disk_move, cmd_vm_disk_track;
 command_fn cmd_vm_clone, cmd_vm_spec, cmd_vm_apply;
 command_fn cmd_volume_content, cmd_image_list, cmd_image_upload, cmd_image_fetch, cmd_image_remove;
 command_fn cmd_node_power_on, cmd_node_updates, cmd_maintain_log, cmd_fence_agents;
+command_fn cmd_node_devices, cmd_node_shutdown;
 command_fn cmd_rule_list, cmd_rule_set; /* without VMs, the second removes the rule */
 extern const char *const rule_kinds[];
 command_fn cmd_vm_backup_now, cmd_vm_backup_cancel;

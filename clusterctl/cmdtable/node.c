@@ -107,6 +107,20 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl node resume n2 --failback",
 	},
 	{
+		.words = "node shutdown",
+		.args = { { "NAME", CLI_NODE, CLI_ONE } },
+		.options = { NO_QUESTION, ONLY_PLAN },
+		.flags = CLI_CHANGES,
+		.run = cmd_node_shutdown,
+		.brief = "drain a node and power it off",
+		.help = "Moves the VMs off a node, shuts down those that cannot move, and powers "
+			"the node off. The cluster does not treat its absence as a failure. The "
+			"command shows what this costs, and asks first. Interrupting it does not "
+			"stop the shutdown; maintain cancel does.",
+		.example = "  clusterctl node shutdown n2\n"
+			   "  clusterctl node power-on n2",
+	},
+	{
 		.words = "node power-on",
 		.args = { { "NAME", CLI_NODE, CLI_ONE } },
 		.options = {

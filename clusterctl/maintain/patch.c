@@ -162,7 +162,9 @@ bool turn_reboot(struct turn *turn)
 		return turn_fail(turn, "the kernel's boot id cannot be read");
 	if (!field_is(turn->record, "boot", boot))
 		return true;
-	if (run_logged(turn, "systemctl reboot", "systemctl", "reboot", NULL))
+	if (turn_powers_off(turn)
+		    ? run_logged(turn, "systemctl poweroff", "systemctl", "poweroff", NULL)
+		    : run_logged(turn, "systemctl reboot", "systemctl", "reboot", NULL))
 		while (turn_goes_on(turn))
 			continue;
 	return false;

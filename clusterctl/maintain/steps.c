@@ -137,7 +137,8 @@ static bool carry_out(struct turn *turn, const char *body, json_t *fields)
 
 static bool drain_node(struct turn *turn)
 {
-	return carry_out(turn, "node_drain", json_pack("{s:s}", "name", turn_name(turn)));
+	return carry_out(turn, "node_drain", json_pack("{s:s,s:b}", "name", turn_name(turn),
+						       "shutdown", turn_powers_off(turn)));
 }
 
 /* The failback passes over a VM that the patched node cannot take: the sign of a bad patch. */
@@ -222,6 +223,16 @@ static const char *step_return(struct turn *turn)
 	       turn_goes_on(turn) && turn_run_command(turn, "after") ? "done" : NULL;
 }
 
+/* Nothing is checked, because a fault of the cluster may be the very reason for the shutdown. */
+static const char *step_of_shutdown(struct turn *turn)
+{
+	if (field_is(turn->record, "step", "preparing"))
+		return "draining";
+	if (field_is(turn->record, "step", "draining"))
+		return field_true(turn->record, "witness") || drain_node(turn) ? "rebooting" : NULL;
+	return turn_reboot(turn) ? "done" : NULL;
+}
+
 const char *turn_do_step(struct turn *turn)
 {
 	static const struct {
@@ -233,6 +244,8 @@ const char *turn_do_step(struct turn *turn)
 		{ "checking", step_check },    { "returning", step_return },
 	};
 
+	if (turn_powers_off(turn))
+		return step_of_shutdown(turn);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
 		if (field_is(turn->record, "step", steps[i].word))
 			return steps[i].run(turn);

@@ -20,6 +20,7 @@ struct turn {
 
 #define turn_name(turn) field_text((turn)->record, "name")
 #define turn_order(turn) json_object_get((turn)->record, "order")
+#define turn_powers_off(turn) field_true(turn_order(turn), "power_off")
 
 /* Does steps until there is none. */
 void turn_work(struct ctl *ctl);
@@ -44,7 +45,7 @@ bool turn_run_command(struct turn *turn, const char *key);
 /* Upgrades the packages, or runs the order's own command. */
 bool turn_patch(struct turn *turn);
 bool turn_needs_reboot(const struct turn *turn);
-/* True: it has booted already. Otherwise it returns only if the reboot does not come. */
+/* Reboots, or powers off. True: it has booted since. Else it returns only if that does not come. */
 bool turn_reboot(struct turn *turn);
 
 #endif

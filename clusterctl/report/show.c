@@ -35,7 +35,7 @@ void show_node_state(struct table *table, const json_t *node)
 	const char *state = field_text(node, "state"), *text = field_text(node, "state_text");
 	enum table_tone tone = TABLE_WARN;
 
-	if (strcmp(state, "lost") == 0)
+	if (strcmp(state, "lost") == 0 && !field_true(node, "shut_down"))
 		tone = TABLE_BAD;
 	else if (strcmp(state, "up") == 0 && !show_node_is_unseen(node))
 		tone = TABLE_GOOD;

@@ -130,8 +130,10 @@ const char *derived_node_state(const struct view_source *source, const Wire__Nod
 	case WIRE__NODE__STATE__DAEMON_DOWN:
 		return "daemon-down";
 	case WIRE__NODE__STATE__LEFT:
-		return "left";
+		return node->shut_down ? "shut down" : "left";
 	case WIRE__NODE__STATE__LOST:
+		if (node->shut_down)
+			return "shut down";
 		return node_is_isolated(source->state, node) ? "lost, isolated" : "lost";
 	case WIRE__NODE__STATE__OFF:
 		return "off";
@@ -353,7 +355,7 @@ void derived_node_why(const struct view_source *source, const Wire__Node *node, 
 		why_up(source, node, ret_why, size);
 	} else if (node->state == WIRE__NODE__STATE__NEW && !node->reason[0]) {
 		snprintf(ret_why, size, MSG_NODE_NO_REPORT);
-	} else if (node->state == WIRE__NODE__STATE__LOST) {
+	} else if (node->state == WIRE__NODE__STATE__LOST && !node->shut_down) {
 		why_node_lost(source, node, ret_why, size);
 	} else if (node->state == WIRE__NODE__STATE__DAEMON_DOWN && node->disk_failure[0]) {
 		snprintf(ret_why, size, MSG_HALF_DISK_FAILED, node->disk_failure, node->name);

@@ -50,6 +50,8 @@ static const struct view_field maintenance_fields[] = {
 	{ "turns", OBJECTS, "its nodes, in order", .of = &turn_table },
 	{ "packages", BOOLEAN, "it upgrades the packages" },
 	{ "reboot", WORD, "whether nodes reboot" },
+	{ "power_off", BOOLEAN,
+	  "it is the shutdown of one node, which powers off in the step `rebooting`" },
 	{ "parallel", NUMBER, "how many nodes at a time, after the first" },
 	{ "soak_s", NUMBER, "how long to wait after the first node" },
 	{ "not_before_ms", NUMBER, "the earliest time for the next node; 0: no wait" },

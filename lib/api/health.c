@@ -299,7 +299,7 @@ static void judge_node(struct health_check *health_check, const json_t *node)
 	quote(health_check, node, "why");
 	if (show_node_is_unseen(node))
 		health_found(health_check, STATUS_WARNING, name, "node %s is %s", name, why);
-	else if (field_is(node, "state", "left"))
+	else if (field_is(node, "state", "left") && !field_true(node, "shut_down"))
 		health_found(health_check, STATUS_WARNING, name, "node %s has left%s%s", name,
 			     *why ? ": " : "", why);
 	else if (field_is(node, "state", "daemon-down"))

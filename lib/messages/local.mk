@@ -34,6 +34,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/history.h \
 	%D%/maintain.def \
 	%D%/maintain.h \
+	%D%/shutdown.def \
+	%D%/shutdown.h \
 	%D%/marks.h \
 	%D%/message.c \
 	%D%/message.h \

@@ -76,6 +76,7 @@ static void void_node(struct apply *apply, const Wire__Node *record)
 	node->boot_id = 0;
 	node->disk_id = self ? force->disk_id : 0;
 	node->freeze_ms = node->proven = 0;
+	node->shut_down = false;
 	record_texts(&node->n_new_links, &node->new_links, NULL, 0);
 	node->pulse = 0;
 	if (node->crashes)

@@ -17,6 +17,7 @@
 #include "messages/cluster.h"
 #include "messages/half_dead.h"
 #include "messages/outside.h"
+#include "messages/shutdown.h"
 #include "wire/limits.h"
 
 static Wire__Node *node_edit(struct apply *apply, uint32_t id)
@@ -36,6 +37,7 @@ static void node_move(struct apply *apply, Wire__Node *node, Wire__Node__State n
 	else if (node->state == WIRE__NODE__STATE__UP)
 		node->last_up_ms = apply->command->time_ms;
 	node->state = next;
+	node->shut_down = false;
 	node->since_ms = apply->command->time_ms;
 	record_text(&node->reason, reason);
 	record_text(&node->held_back, "");
@@ -315,6 +317,20 @@ static bool may_become(const Wire__Node *node, Wire__Node__State next)
 	       (next == WIRE__NODE__STATE__LOST && node->state != WIRE__NODE__STATE__OFF);
 }
 
+/*
+ * A node that was shut down becomes lost like any that stays away, because nothing proves that it
+ * is off. But that is no incident, unless it may have taken a VM along.
+ */
+static bool stays_away(struct apply *apply, Wire__Node *node, Wire__Node__State next)
+{
+	if (!node->shut_down || next != WIRE__NODE__STATE__LOST ||
+	    node_may_hold_managed(apply->state, (uint32_t)node->id))
+		return false;
+	node->state = next;
+	apply_commit(apply, node);
+	return true;
+}
+
 /* The leader about a node that does not speak: it may only take trust away. */
 void apply_node_verdict(struct apply *apply)
 {
@@ -331,6 +347,8 @@ void apply_node_verdict(struct apply *apply)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_NODE_CHANGED);
 		return;
 	}
+	if (stays_away(apply, node, verdict->state))
+		return;
 	node_move(apply, node, verdict->state, verdict->reason);
 	if (node->rehearsal && verdict->state == WIRE__NODE__STATE__LOST) {
 		/* Nothing waits for its silence: its self-fencing would be counted against it. */
@@ -360,6 +378,8 @@ void apply_node_verdict(struct apply *apply)
 void apply_node_freeze(struct apply *apply)
 {
 	Wire__Node *node = node_edit(apply, apply->command->node);
+	/* A daemon repeats this command until it has seen it applied. */
+	bool had_shut_down = node && node->shut_down;
 	char text[TEXT_QUANTITY_SIZE];
 
 	if (!node)
@@ -376,8 +396,15 @@ void apply_node_freeze(struct apply *apply)
 	/* Corosync may be stopped next: that is to end no guests. */
 	record_message((ProtobufCMessage **)&node->self_fence, NULL);
 	node_move(apply, node, WIRE__NODE__STATE__LEFT, MSG_NODE_CLUSTERD_STOPPED);
-	apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id, MSG_NODE_LEAVES,
-			 text_format_ms(text, node->freeze_ms));
+	node->shut_down = had_shut_down || apply_maintenance_leaves(apply, (uint32_t)node->id);
+	if (node->shut_down) {
+		record_text(&node->reason, MSG_SHUTDOWN_AWAY);
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id,
+				 MSG_SHUTDOWN_LEAVES);
+	} else {
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, (uint32_t)node->id,
+				 MSG_NODE_LEAVES, text_format_ms(text, node->freeze_ms));
+	}
 	apply_commit(apply, node);
 	apply_self_fence_leave(apply, apply->command->node_freeze->members);
 }

@@ -8,6 +8,7 @@
 #include "clusterd/core/overlap/work.h"
 #include "clusterd/core/state/apply_context.h"
 #include "messages/maintain.h"
+#include "messages/shutdown.h"
 
 #define REFUSED(code, ...) (apply_refuse(apply, WIRE__VERDICT__CODE__##code, __VA_ARGS__), false)
 #define EVENT(...) apply_event(apply, WIRE__EVENT__SEVERITY__INFO, 0, "cluster", __VA_ARGS__)
@@ -50,7 +51,7 @@ static void turn_move(struct apply *apply, Wire__Turn *turn, Wire__Turn__Step st
 	turn->tries = 0;
 	record_text(&turn->reason, "");
 	apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, turn->node, MSG_MAINTAIN_STEP,
-			 maintenance_step_word(step));
+			 maintenance_step_text(apply->state, step));
 }
 
 static void turn_fail(struct apply *apply, Wire__Maintenance *run, Wire__Turn *turn,
@@ -66,12 +67,34 @@ static void turn_fail(struct apply *apply, Wire__Maintenance *run, Wire__Turn *t
 
 /* ------------------------------------------------------------------ administrators */
 
+/* The try of the last step asks again, but no node should be drained in vain. */
+static bool shutdown_is_valid(struct apply *apply, const Wire__Maintenance *order)
+{
+	const Wire__Node *node;
+
+	if (order->n_turns != 1 || order->packages || *order->run || *order->before ||
+	    *order->after || order->reboot || order->soak_s || order->parallel > 1 ||
+	    order->not_before_ms)
+		return REFUSED(INVALID, MSG_SHUTDOWN_INVALID);
+	if (!apply_node_stays(apply, order->turns[0]->node))
+		return REFUSED(INVALID, MSG_MAINTAIN_NODES_INVALID);
+	node = state_node(apply->state, order->turns[0]->node);
+	if (node->state != WIRE__NODE__STATE__UP)
+		return REFUSED(WRONG_STATE, MSG_SHUTDOWN_NOT_UP, node->name);
+	if (cluster_work_against(apply->state, 0, CLUSTER_ASK_PATCH_STEP, CLUSTER_JOB))
+		return REFUSED(WRONG_STATE, MSG_SHUTDOWN_HALTED);
+	return maintenance_can_spare(apply->state, NULL, (uint32_t)node->id) ||
+	       REFUSED(WRONG_STATE, MSG_SHUTDOWN_NO_QUORUM, node->name);
+}
+
 static bool order_is_valid(struct apply *apply, const Wire__Maintenance *order)
 {
 	unsigned max = (unsigned)state_setting_number(apply->state, SET_PLACEMENT_LOSSES) ?: 1;
 
 	if (!apply_cluster_allows(apply, CLUSTER_ASK_PATCH))
 		return false;
+	if (order && order->power_off)
+		return shutdown_is_valid(apply, order);
 	if (!order || (order->packages && *order->run) ||
 	    (!order->packages && !*order->run && order->reboot != WIRE__MAINTENANCE__REBOOT__YES))
 		return REFUSED(INVALID, MSG_MAINTAIN_NO_WORK);
@@ -106,7 +129,11 @@ static void start_run(struct apply *apply, Wire__Maintenance run)
 	record.id = MAINTENANCE_RECORD;
 	record.maintenance = &run;
 	apply_put(apply, &record);
-	EVENT(MSG_MAINTAIN_ORDERED, run.who);
+	if (run.power_off)
+		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, turns[0].node,
+				 MSG_SHUTDOWN_ORDERED, run.who);
+	else
+		EVENT(MSG_MAINTAIN_ORDERED, run.who);
 }
 
 static void warn_of_drained(struct apply *apply, const Wire__Turn *turn)
@@ -115,7 +142,10 @@ static void warn_of_drained(struct apply *apply, const Wire__Turn *turn)
 
 	if (node && node->drained && turn->step >= TURN(DRAINING) && turn->step < TURN(DONE))
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__WARNING, turn->node,
-				 MSG_MAINTAIN_STAYS_DRAINED, node->name);
+				 maintenance_of(apply->state)->power_off
+					 ? MSG_SHUTDOWN_STAYS_DRAINED
+					 : MSG_MAINTAIN_STAYS_DRAINED,
+				 node->name);
 }
 
 static bool resume_run(struct apply *apply, Wire__Maintenance *run, const Wire__MaintainAsk *ask)
@@ -253,6 +283,9 @@ static bool may_follow(struct apply *apply, const Wire__Maintenance *run, const 
 	if (turn->step == TURN(WAITING))
 		return next == TURN(PREPARING) && maintenance_next(apply->state, run) == turn &&
 		       apply->command->time_ms >= run->not_before_ms;
+	if (run->power_off && turn->step >= TURN(DRAINING))
+		return turn->tries &&
+		       next == (turn->step == TURN(DRAINING) ? TURN(REBOOTING) : TURN(DONE));
 	return turn->tries && (next == turn->step + 1 ||
 			       (turn->step == TURN(PATCHING) && next == TURN(CHECKING)));
 }
@@ -302,4 +335,19 @@ void apply_maintain_step(struct apply *apply)
 		commit_run(apply, record);
 	else if (record)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_MAINTAIN_STALE);
+}
+
+bool apply_maintenance_leaves(struct apply *apply, uint32_t node)
+{
+	const Wire__Maintenance *run = maintenance_of(apply->state);
+	const Wire__Turn *turn = maintenance_turn(run, node);
+	Wire__Setting *record;
+
+	if (!maintenance_has_work(run, node) || !run->power_off || turn->step != TURN(REBOOTING) ||
+	    !turn->tries)
+		return false;
+	record = edit_run(apply);
+	turn_move(apply, maintenance_turn(record->maintenance, node), TURN(DONE));
+	commit_run(apply, record);
+	return true;
 }

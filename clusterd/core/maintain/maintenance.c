@@ -111,10 +111,18 @@ const char *maintenance_step_word(Wire__Turn__Step step)
 	return (size_t)step < ARRAY_SIZE(words) ? words[step] : "";
 }
 
+const char *maintenance_step_text(const struct state *state, Wire__Turn__Step step)
+{
+	const Wire__Maintenance *run = maintenance_of(state);
+
+	return run && run->power_off && step == TURN(REBOOTING) ? "powering off"
+								: maintenance_step_word(step);
+}
+
 char *maintenance_say_stopped(const struct state *state, const Wire__Turn *turn)
 {
 	return mem_printf(MSG_MAINTAIN_STOPPED, node_name(state, turn->node),
-			  maintenance_step_word(turn->step), turn->reason);
+			  maintenance_step_text(state, turn->step), turn->reason);
 }
 
 /* The node also waits before its drain, so that it does not stand empty for hours. */

@@ -15,6 +15,12 @@
  * Invariant: a try of PATCHING or REBOOTING is committed only while the node is drained and empty,
  * and the quorum can spare it. A turn that fails keeps its step, and no further node is touched.
  *
+ * A shutdown is a run with power_off and one turn, which has neither patching nor checks:
+ *
+ *	WAITING -> PREPARING -> DRAINING -> REBOOTING -> DONE
+ *
+ * In REBOOTING the node powers off, and the clean leave of its daemon ends the turn.
+ *
  * The records lie in the table of settings, as those of clusterd/core/outside/outside.h do.
  */
 
@@ -51,6 +57,8 @@ const Wire__Turn *maintenance_next(const struct state *state, const Wire__Mainte
 bool maintenance_can_spare(const struct state *state, const Wire__Maintenance *run, uint32_t node);
 
 const char *maintenance_step_word(Wire__Turn__Step step);
+/* The same for people, to whom a node that is shut down does not reboot. */
+const char *maintenance_step_text(const struct state *state, Wire__Turn__Step step);
 /* The sentence about a failed turn; the caller frees it. */
 char *maintenance_say_stopped(const struct state *state, const Wire__Turn *turn);
 

@@ -131,6 +131,8 @@ bool apply_has(const struct apply *apply, uint32_t feature);
 
 /* ../maintain/apply_maintenance.c: nothing if none is under way. */
 void apply_maintenance_cancel(struct apply *apply);
+/* The node's daemon leaves. True: that was the end of its shutdown. */
+bool apply_maintenance_leaves(struct apply *apply, uint32_t node);
 
 /* apply_validation.c: the node is removed, and its baseline with it. */
 void apply_baseline_forget(struct apply *apply, uint32_t node);

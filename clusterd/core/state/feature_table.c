@@ -105,6 +105,8 @@ static const struct feature_field fields[] = {
 	{ &wire__setting__descriptor, 331, FEATURE_MAINTAIN },
 	{ &wire__command__descriptor, 330, FEATURE_MAINTAIN },
 	{ &wire__command__descriptor, 331, FEATURE_MAINTAIN },
+	{ &wire__maintenance__descriptor, 840, FEATURE_NODE_SHUTDOWN },
+	{ &wire__node__descriptor, 840, FEATURE_NODE_SHUTDOWN },
 	{ &wire__cluster_stop__descriptor, 330, FEATURE_STOP_DEADLINE },
 	{ &wire__halt__descriptor, 330, FEATURE_STOP_DEADLINE },
 	{ &wire__vm_step__descriptor, 330, FEATURE_STOP_DEADLINE },

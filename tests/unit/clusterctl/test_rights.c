@@ -56,7 +56,7 @@ static const struct decision {
 	  "vm clone,vm discard-edit,vm disk add,vm disk grow,vm disk move,vm disk remove,"
 	  "vm disk set,vm disk track,vm import,vm nic add,vm nic remove,vm nic set,vm remove,"
 	  "vm rename,vm set,volume add,volume grow,volume maintenance,volume mark,volume move,"
-	  "volume offline,volume online,volume remove,volume set" },
+	  "volume offline,volume online,volume remove,volume set,volume find,node shutdown" },
 	{ ROLE_NONE, ROLE_NONE, VM_RIGHT_NONE,
 	  "cluster restore,create,help,join,node confirm-dead,relay,report,validate guests,"
 	  "vm console,vm edit,vm screen" },

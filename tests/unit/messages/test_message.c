@@ -23,6 +23,7 @@
 #include "messages/keys.h"
 #include "messages/load.h"
 #include "messages/maintain.h"
+#include "messages/shutdown.h"
 #include "messages/network.h"
 #include "messages/network_proof.h"
 #include "messages/outside.h"

@@ -21,7 +21,7 @@ export interface BriefNode {
   since_ms: number; current: boolean; member: boolean; ready: boolean; witness: boolean; voter: boolean; vms: number;
   memory_used_mib: number; load: NodeLoad | null; drained: boolean; drain: Drain | null; quarantine: Quarantine | null;
   unprovable: string; validated_ms: number; address: string; web: string; degraded: boolean; disk_hangs: boolean;
-  agent_ok: boolean; memory_mib: number; cpus: number; fenceable: boolean; self_fences: number; }
+  shut_down: boolean; agent_ok: boolean; memory_mib: number; cpus: number; fenceable: boolean; self_fences: number; }
 export interface BriefVm {
   id: number; name: string; state: string; last_known: string; wanted: "stopped" | "running" | "paused"; owner_name: string;
   from_name: string; to_name: string; op: number; tags: string[]; is_template: boolean; unmanaged: boolean; seen_reason: string;
@@ -48,14 +48,14 @@ export interface Node {
   failure_domain: string; address: string; migration_address?: string; ring_links: string[];
   ring_file: CorosyncFileOfANode | null; vms: number; memory_used_mib: number; pages_2m_used_mib: number;
   pages_1g_used_mib: number; load: NodeLoad | null; drained: boolean; drain: Drain | null; until_boot: boolean;
-  quarantine: Quarantine | null; leaving: string; gone: boolean; replaced: boolean; degraded: boolean; hardware: HardwarePart[];
-  link_mbit: number; channels_mbit: number; ignore_hardware: string[]; certificates: Expiry[]; stranded: LostVolume | null;
-  web: string; held_back: string; unprovable: string; drain_warning: string; proofs: Proof[]; self_fence: SelfFencing | null;
-  rehearsal: PowerTest | null; reset_ms: number; unreset_ms: number; incarnation: number; facts: Facts | null;
-  facts_current: boolean; facts_as_of_ms: number; links: Link[]; switch_proofs: SwitchProof[]; feature_max: number;
-  validated_ms: number; changes: string[]; kernel_boot_id?: string; boot_id?: string; disk_id?: string; new_links?: string[];
-  freeze_ms?: number; proven?: number; vouched?: boolean; told_agent?: boolean; pulse?: number | string; pulse_volume?: number;
-  trusted_ms?: number; self_fences?: number; self_fenced_ms?: number; self_fenced?: number; }
+  shut_down: boolean; quarantine: Quarantine | null; leaving: string; gone: boolean; replaced: boolean; degraded: boolean;
+  hardware: HardwarePart[]; link_mbit: number; channels_mbit: number; ignore_hardware: string[]; certificates: Expiry[];
+  stranded: LostVolume | null; web: string; held_back: string; unprovable: string; drain_warning: string; proofs: Proof[];
+  self_fence: SelfFencing | null; rehearsal: PowerTest | null; reset_ms: number; unreset_ms: number; incarnation: number;
+  facts: Facts | null; facts_current: boolean; facts_as_of_ms: number; links: Link[]; switch_proofs: SwitchProof[];
+  feature_max: number; validated_ms: number; changes: string[]; kernel_boot_id?: string; boot_id?: string; disk_id?: string;
+  new_links?: string[]; freeze_ms?: number; proven?: number; vouched?: boolean; told_agent?: boolean; pulse?: number | string;
+  pulse_volume?: number; trusted_ms?: number; self_fences?: number; self_fenced_ms?: number; self_fenced?: number; }
 export interface Vm {
   id: number; name: string; uuid: string; former_names: string[]; tags: string[]; notes: string; state: string; why: string;
   doubt: string; detail: string; last_known: string; current: boolean; as_of_ms: number; phase: "off" | "starting" | "run"
@@ -167,7 +167,8 @@ export interface UnprotectedVm {
   name: string; reason: string; }
 export interface Maintenance {
   state: "running" | "paused" | "stopped" | "done" | "cancelled"; problem: string; turns: Turn[]; packages: boolean;
-  reboot: "auto" | "yes" | "no"; parallel: number; soak_s: number; not_before_ms: number; who: string; begun_ms: number; }
+  reboot: "auto" | "yes" | "no"; power_off: boolean; parallel: number; soak_s: number; not_before_ms: number; who: string;
+  begun_ms: number; }
 export interface Soak {
   uuid: string; state: "running" | "passed" | "failed" | "stopped" | "abandoned"; cleaned: boolean; volume: string;
   guests: number; pairs: number; cut: number[]; for_ms: number; who: string; node_name: string; begun_ms: number; at_ms: number;

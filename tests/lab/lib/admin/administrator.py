@@ -19,7 +19,7 @@ from .world import NODES, World, bare
 COMMANDS = {name for name, kind in KINDS.items() if kind.__module__ in (
     module.__name__ for module in (life_steps, hardware_steps, data_steps, cluster_steps, network_steps, site_steps))} | {
     kind.command for kind in (events.ConfirmDead, events.IncidentApprove, events.IncidentDeny, events.Rekey, events.PowerOn,
-                              events.NodeFence)}
+                              events.NodeFence, events.NodeShutdown)}
 # With so many pairs among the turns, more than a quarter of the steps overlap another one.
 PAIRS = 0.38
 # The share of turns that begin to prepare a migration by the balancer, which takes up to four turns.

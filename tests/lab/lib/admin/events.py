@@ -554,6 +554,26 @@ class NodeFence(NodeDies):
             self.wrong("effect", "the node still has power")
 
 
+class NodeShutdown(NodeDies):
+    """The node leaves empty and without an incident, and is powered on again at once."""
+    command, weight, is_alone, shapes = "node shutdown", 0.3, True, {"plain", "slow", "vault", "sites"}
+    cluster, others = {"drained"}, {"node"}
+
+    def do(self, world, before, with_plan):
+        node, self.meanwhile = self.args["node"], None
+        if not before.can_lose_a_node() or before.cluster["level"] < 4 or before.maintenance == "stopped" \
+                or any(vm["node"] == node and vm["unmanaged"] for vm in before.near_vms().values()):
+            return
+        self.answer = world.ctl("node", "shutdown", node, "--yes")
+        if self.answer.status:
+            self.wrong("effect", "nothing was in its way")
+        world.wait_for(f"{node} has no power", lambda: not world.lab.is_on(node))
+        world.wait_for(f"{node} is shut down", lambda: quietly(lambda: world.near.ask(do="node", name=node)["shut_down"]))
+        if left := [vm["name"] for vm in world.lab.vms(world.near.via).values() if vm["owner_name"] == node and vm["phase"] == "run"]:
+            self.wrong("effect", f"{left} were still on it")
+        world.near.boot(node)
+
+
 class PowerOn(NodeDies):
     command, weight, is_alone, shapes = "node power-on", 0.4, True, {"plain", "slow", "vault", "sites", UNTIDY}
 

@@ -158,7 +158,7 @@ static void test_bad(void)
 		{ "stauts", "did you mean 'status'?" },
 		{ "vm strat web1", "unknown command 'vm strat'; did you mean 'start'?" },
 		{ "migarte web1", "unknown command 'migarte'; did you mean 'vm migrate'?\n" },
-		{ "shutdown web1", "did you mean 'vm stop' or 'cluster stop'?\n" },
+		{ "shutdown web1", "did you mean 'vm stop NAME'?\nTo shut a node down" },
 		{ "destroy web1", "did you mean 'vm stop NAME --force'?\nThat is like" },
 		{ "test cluster", "did you mean 'fence test', 'replica test' or 'notify test'?\n" },
 		{ "check", "did you mean 'validate'?\n" },

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the turns of a maintenance. The test plays the nodes' part. */
+#include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "messages/maintain.h"
+#include "messages/shutdown.h"
 #include "tests/trace/world.h"
 #include "tests/unit/frontends/metrics/quoted_json.h"
 #include "tests/unit/unit.h"
@@ -180,7 +182,58 @@ static void test_missed(void)
 	CU_ASSERT(ASK("'what':'resume'") && OF(3)->step == TURN(PREPARING));
 }
 
+#define SHUT_DOWN(node) ASK("'order':{'power_off':true,'turns':[{'node':%u}]}", node)
+#define REFUSAL(message) said_has(world_verdict(world)->text, SAID(message))
+
+static void begin_shutdown(void)
+{
+	begin(3, "");
+	CU_ASSERT_FATAL(ASK("'what':'cancel'") && !SHUT_DOWN(3));
+	world_raise_level(world, 4);
+	CU_ASSERT(!ASK("'order':{'power_off':true,'turns':[{'node':3},{'node':1}]}"));
+	CU_ASSERT(!ASK("'order':{'power_off':true,'run':'true','turns':[{'node':3}]}"));
+	CU_ASSERT_FATAL(SHUT_DOWN(3));
+	advance(3, TURN(DRAINING));
+	CU_ASSERT(TRY(3) && say("{'node_drain':{'name':'n3','shutdown':true}}"));
+	CU_ASSERT(!STEP(3, "'what':'next','next':'patching'"));
+	CU_ASSERT_FATAL(STEP(3, "'what':'next','next':'rebooting'"));
+}
+
+static void leave_for_long(unsigned node)
+{
+	world_stop_daemon(world, node);
+	world_settle(world, 5000);
+	world_kill_node(world, node);
+	world_settle(world, HOUR_MS / 5);
+}
+
+static void test_shutdown(void)
+{
+	begin_shutdown();
+	CU_ASSERT(TRY(3));
+	leave_for_long(3);
+	CU_ASSERT(RUN->state == MAINTENANCE(DONE) && state_node(STATE, 3)->shut_down);
+	CU_ASSERT_PTR_NULL(incident_of(STATE, 3));
+	CU_ASSERT(!SHUT_DOWN(3) && REFUSAL(MSG_SHUTDOWN_NOT_UP));
+	CU_ASSERT(!SHUT_DOWN(1) && REFUSAL(MSG_SHUTDOWN_NO_QUORUM));
+	world_start_node(world, 3);
+	world_settle(world, 60000);
+	CU_ASSERT(!state_node(STATE, 3)->shut_down && !state_node(STATE, 3)->drained);
+	/* The next absence is not excused by this one. */
+	leave_for_long(3);
+	CU_ASSERT_PTR_NOT_NULL(incident_of(STATE, 3));
+}
+
+/* Only the try has made sure that the node is empty. */
+static void test_leaves_before_its_try(void)
+{
+	begin_shutdown();
+	leave_for_long(3);
+	CU_ASSERT(!state_node(STATE, 3)->shut_down && incident_of(STATE, 3));
+}
+
 UNIT_MAIN("clusterd/core/maintain/maintenance", { "turns", test_turns }, { "unsafe", test_unsafe },
 	  { "node stays away", test_node_stays_away }, { "parallel", test_parallel },
 	  { "versions", test_versions }, { "missed", test_missed },
-	  { "hook hangs", test_hook_hangs }, { "power test", test_power_test })
+	  { "hook hangs", test_hook_hangs }, { "power test", test_power_test },
+	  { "shutdown", test_shutdown }, { "leaves before its try", test_leaves_before_its_try })
