@@ -5,6 +5,7 @@ import type { Result } from "../api/commands";
 import { type FormDesign, type Input, MORE, YES_NO, command, primary, report } from "../dialogs/inputs";
 import { times } from "../forms/choices";
 import { addFence } from "../forms/fence";
+import { showHostDevices } from "../forms/host_devices";
 import { ScheduleFields } from "../forms/schedule";
 import { ask } from "../lib/daemon";
 import { fenceWarning, model, namesOf } from "../lib/model";
@@ -16,6 +17,15 @@ export const resumeNode = (text: string, name: string): Action =>
     about: fenceWarning(name),
     inputs: [{ id: "--failback", label: "Bring its VMs back", type: "check", value: "yes" }],
   });
+
+export const shutDown = ({ name, state }: BriefNode): Action =>
+  command(
+    "Shut down",
+    "node shutdown",
+    [name],
+    { begins: true, fixed: ["--no-wait"] },
+    state !== "up" && `${name} is not up.`,
+  );
 
 export const patchLog = (name: string): Action =>
   report<Result>("Show the log", `The last patching of ${name}`, "maintain log", [name], ({ text }) => (
@@ -69,9 +79,9 @@ async function settingsOf(name: string): Promise<FormDesign> {
 }
 
 /** The one thing that a node's card offers. */
-export function nextForNode({ name, state, drained, witness }: BriefNode): Actions {
+export function nextForNode({ name, state, drained, witness, shut_down: isShutDown }: BriefNode): Actions {
   return [
-    ["off", "left"].includes(state) && primary(command("Power on", "node power-on", [name])),
+    (isShutDown || ["off", "left"].includes(state)) && primary(command("Power on", "node power-on", [name])),
     !witness &&
       (state === "up" || drained) && {
         text: drained ? "Maintenance" : "Drain",
@@ -89,6 +99,8 @@ export function nodeActions(node: BriefNode): Actions {
     report("What if it fails?", `If ${name} failed now`, "plan", ["restart", name]),
     command("Settings", "node set", [name], () => settingsOf(name)),
     command("Reboot", "maintain start", [], reboot, node.state !== "up" && `${name} is not up.`),
+    shutDown(node),
+    showHostDevices(name),
     addFence(name),
     command("Remove", "node remove", [name]),
   ];
@@ -152,6 +164,6 @@ export function patchingActions(run: Maintenance | null): Actions {
     run.state === "running" ? control("Pause", "pause") : control("Resume", "resume"),
     run.state === "running" && run.not_before_ms > 0 && control("Resume now", "resume", "--now"),
     run.state === "stopped" && control("Skip the node", "resume", "--skip"),
-    control("Cancel patching", "cancel"),
+    control(run.power_off ? "Cancel the shutdown" : "Cancel patching", "cancel"),
   ];
 }

@@ -53,3 +53,20 @@ export interface FenceAgent {
   parameters: AgentParameter[];
   has_plugs: boolean;
 }
+
+export interface HostDevice {
+  node_name: string;
+  id: string;
+  name: string;
+  kind: string;
+  iommu_group: string;
+  use: string;
+  ready: boolean;
+  obstacle: string;
+  vms: { name: string; here: boolean }[];
+}
+
+export interface HostDevices {
+  devices: HostDevice[];
+  problems: string[];
+}

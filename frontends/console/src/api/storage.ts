@@ -17,3 +17,27 @@ export interface Lun {
   no_reservations: boolean;
   nodes: { node_name: string; use: string }[];
 }
+
+export interface FoundLun extends Omit<Lun, "nodes"> {
+  target: string;
+  lun: number;
+  /** The target with its portals, as `volume add` takes them. */
+  iscsi: string;
+  unreachable: string[];
+  use: string;
+}
+
+export interface FoundExport {
+  path: string;
+  source: string;
+  writable: boolean;
+  size_mib: number;
+  free_mib: number;
+  use: string;
+}
+
+export interface FoundStorage {
+  luns: FoundLun[];
+  exports: FoundExport[];
+  problems: string[];
+}

@@ -42,7 +42,8 @@ export interface Input {
   /** The title of the folded section that has this input. */
   group?: string;
   toWord?(text: string): string;
-  field?(bound: Bound<string>): ReactNode;
+  /** With `form`, a field can read and fill in the others. */
+  field?(bound: Bound<string>, form?: Bound<Record<string, string>>): ReactNode;
 }
 
 /** One use of a command, with only the fields that it takes. */
@@ -60,10 +61,16 @@ type Values = Record<string, string>;
 /** With `ways`, the user first chooses one by its title. */
 export type FormDesign = Way & Partial<Manner<Values>> & { ways?: Record<string, Way> };
 
-export function InputField({ input, value, onChange, member }: Bound<string> & { input: Input }) {
+export function InputField({
+  input,
+  value,
+  onChange,
+  member,
+  form,
+}: Bound<string> & { input: Input; form?: Bound<Values> }) {
   const { label, help, example, type, choices, offers, unit } = input;
   const props = { label, help, value, onChange, member };
-  if (input.field) return input.field({ value, onChange });
+  if (input.field) return input.field({ value, onChange }, form);
   switch (type) {
     case "check":
       return <Check {...props} value={Boolean(value)} onChange={isOn => onChange(isOn ? "yes" : "")} />;
@@ -100,7 +107,7 @@ const isKey = (input: Input) => input.id.endsWith("=");
 export function Inputs({ inputs, ...bound }: Bound<Values> & { inputs: Input[] }) {
   const bind = binder(bound);
   const field = (input: Input) => (
-    <InputField key={input.id} input={input} {...bind(input.id)} value={valueOf(input, bound.value)} />
+    <InputField key={input.id} input={input} form={bound} {...bind(input.id)} value={valueOf(input, bound.value)} />
   );
   return [...grouped(inputs, input => [input.group ?? ""])]
     .sort(([a], [b]) => Number(!b) - Number(!a))

@@ -3,7 +3,7 @@
 import type { Options } from "../api/commands";
 import { hasProperty, model, named } from "../lib/model";
 
-const DANGEROUS = /\b(remove|reset|revert|stop|failover|offline|maintenance|disarm|approve|upgrade)$/;
+const DANGEROUS = /\b(remove|reset|revert|stop|shutdown|failover|offline|maintenance|disarm|approve|upgrade)$/;
 const DANGEROUS_OPTIONS = [
   "force",
   "cold",

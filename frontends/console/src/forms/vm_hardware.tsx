@@ -9,6 +9,7 @@ import { present, split } from "../lib/words";
 import { Amount, type Bound, Check, Choice, Fields, Lines, Picks, Size, Text, binder } from "../ui/fields";
 import { Folded } from "../ui/parts";
 import { CloudInitFields, Disks, Nics, SizeFields, lackOf, tidyCloudInit } from "./devices";
+import { HostDevicePicker } from "./host_devices";
 import { ImageField } from "./image";
 
 export const BOOT_DEVICES: Record<string, string> = { disk: "Disk", cdrom: "CD", network: "Network" };
@@ -108,6 +109,7 @@ function form(bound: Bound<Values>) {
         </Fields>
       </Folded>
       <Folded title="Host devices">
+        <HostDevicePicker node={vm.owner_name} {...bind("host_devices")} />
         <Lines
           label="Passthrough devices"
           example={"pci 0000:81:00.0\nusb 046d:c52b"}

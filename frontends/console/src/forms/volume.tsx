@@ -9,6 +9,7 @@ import { joined, mib, present, some } from "../lib/words";
 import type { Action } from "../ui/actions";
 import { type Bound, Radios } from "../ui/fields";
 import { Badge, Empty, Hint, Loaded, Notice } from "../ui/parts";
+import { storageFinder } from "./storage_finder";
 
 const PASSWORD: Input = {
   id: "password=",
@@ -72,7 +73,7 @@ function ways(use: string): Record<string, Way> {
     { id: "--format-anyway", label: "Destroy any data on the LUN", type: "check", group: MORE },
   ]);
   return {
-    "An NFS export": way({
+    "An NFS export": way(storageFinder("nfs"), {
       id: "nfs",
       label: "Export",
       example: "nas1:/export/data",
@@ -89,6 +90,9 @@ function ways(use: string): Record<string, Way> {
       ...content,
     ),
     "An iSCSI target": way(
+      { id: "--user", label: "CHAP user" },
+      PASSWORD,
+      storageFinder("iscsi"),
       {
         id: "--iscsi",
         label: "Target and portals",
@@ -98,8 +102,6 @@ function ways(use: string): Record<string, Way> {
       },
       { id: "--lun", label: "LUN number", type: "number", example: "0" },
       { id: "--device", label: "WWID", help: "The array shows it as the NAA identifier of the LUN.", isNeeded: true },
-      { id: "--user", label: "CHAP user" },
-      PASSWORD,
       ...content,
     ),
   };

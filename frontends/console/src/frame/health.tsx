@@ -84,7 +84,8 @@ function Stale() {
 const Calm = () =>
   isPatching(status().maintenance) ? (
     <Notice tone="busy" actions={<a href={path("nodes")}>Show</a>}>
-      Patching of the nodes has not finished. Nothing is wrong.
+      {status().maintenance?.power_off ? "The shutdown of a node" : "Patching of the nodes"} has not finished. Nothing
+      is wrong.
     </Notice>
   ) : (
     <Notice tone="good">

@@ -41,18 +41,21 @@ export const Notes = () => (
   </div>
 );
 
-function Patching({ run: { turns, state } }: { run: Maintenance }) {
+function Patching({ run: { turns, state, power_off: isShutdown } }: { run: Maintenance }) {
   const done = turns.filter(turn => ["done", "skipped"].includes(turn.step)).length;
   return (
     <div className="row task">
-      <Badge tone={state === "stopped" ? "bad" : "busy"} text="Patching" />
+      <Badge
+        tone={state === "stopped" ? "bad" : "busy"}
+        text={isShutdown ? `Shutdown of ${turns[0].node_name}` : "Patching"}
+      />
       <ProgressBar
         name="patching"
         value={percent(done, turns.length)}
         text={`${state}, ${done} of ${turns.length} nodes finished`}
       />
       <a className="end" href={path("nodes")}>
-        Show patching
+        {isShutdown ? "Show the nodes" : "Show patching"}
       </a>
     </div>
   );

@@ -10,7 +10,7 @@ const LOAD_S = 300;
 /** The migrations that the balancer leaves to an administrator, as far as they still fit the cluster. */
 export function useAdvice(): Balancer["moves"] {
   // A failover or a drain has the daemon to itself, and would overturn the plan.
-  const isCalm = isCurrent() && !model.nodes.some(node => node.state === "lost" || node.drain);
+  const isCalm = isCurrent() && !model.nodes.some(node => (node.state === "lost" && !node.shut_down) || node.drain);
   // A plan is better once the VMs have arrived, but in a large cluster some are always on their way.
   const isMoving = model.vms.some(vm => vm.to_name || vm.state === "starting");
   const stamp = `${isMoving || model.look.index} ${every(LOAD_S)}`;

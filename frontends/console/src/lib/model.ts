@@ -59,7 +59,8 @@ export const hasProperty = (volume: BriefVolume, name: keyof typeof OLD_DRIVERS)
   volume[name] ?? OLD_DRIVERS[name].includes(volume.driver);
 export const fileVolumes = (): BriefVolume[] => vmVolumes().filter(volume => !hasProperty(volume, "has_devices"));
 export const stores = (): BriefVolume[] => model.volumes.filter(volume => volume.for_backups);
-export const hasDied = (node: BriefNode): boolean => node.state === "lost" || (node.state === "off" && !node.drained);
+export const hasDied = (node: BriefNode): boolean =>
+  (node.state === "lost" && !node.shut_down) || (node.state === "off" && !node.drained);
 export const isOff = (vm: { state: string }): boolean => ["stopped", "failed", "saved"].includes(vm.state);
 
 /** The VM should run and does not. An operation that has met no obstacle yet, such as a start, is given its time. */

@@ -55,6 +55,7 @@ export function OperationProgress({ operation: { id, job, subject, on_name: node
 }
 
 export function nodeTone(node: BriefNode): Tone {
+  if (node.shut_down) return "idle";
   if (node.state !== "up") return toneOf(node.state);
   if (node.drain) return "busy";
   return node.state_text === "up" || (node.witness && node.member) ? "good" : "warn";

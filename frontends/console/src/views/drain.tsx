@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The four steps of a node's maintenance. The step follows from the node's record, so any browser can go on with it.
 import { useState } from "react";
-import { resumeNode } from "../actions/node";
+import { resumeNode, shutDown } from "../actions/node";
 import type { BriefNode, Survival } from "../api/cluster";
 import type { Ran } from "../api/commands";
 import { runAtOnce } from "../dialogs/dialog";
@@ -155,7 +155,10 @@ function EmptyStep(props: Props) {
       <Notice tone={tone}>{text}</Notice>
       <div className="row">
         <Buttons
-          of={[primary(resumeNode("Resume", name)), state !== "up" && command("Power on", "node power-on", [name])]}
+          of={[
+            primary(resumeNode("Resume", name)),
+            state === "up" ? shutDown(props.node) : command("Power on", "node power-on", [name]),
+          ]}
         />
       </div>
     </Panel>

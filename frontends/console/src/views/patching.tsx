@@ -12,7 +12,8 @@ import { DataTable } from "../ui/table";
 
 type Turn = Maintenance["turns"][number];
 
-function Step({ turn: { step, reason }, run }: { turn: Turn; run: Maintenance }) {
+function Step({ turn, turn: { reason }, run }: { turn: Turn; run: Maintenance }) {
+  const step = run.power_off && turn.step === "rebooting" ? "powering off" : turn.step;
   if (reason)
     return (
       <>
@@ -32,12 +33,13 @@ const waitsFor = ({ step }: Turn, { key }: Problem) =>
 function Course({ run }: { run: Maintenance }) {
   const isGoing = ["running", "paused"].includes(run.state);
   const problems = model.problems.filter(
-    problem => isGoing && problem.stops_patching && run.turns.some(turn => waitsFor(turn, problem)),
+    problem => isGoing && !run.power_off && problem.stops_patching && run.turns.some(turn => waitsFor(turn, problem)),
   );
   return (
     <>
       <Hint>
-        {capital(run.state)}. Requested by {person(run.who)}, {when(run.begun_ms)}.
+        {run.power_off ? `Shutdown of a node: ${run.state}` : capital(run.state)}. Requested by {person(run.who)},{" "}
+        {when(run.begun_ms)}.
         {run.state === "running" && run.not_before_ms > 0 && ` The next node waits until ${when(run.not_before_ms)}.`}
       </Hint>
       {problems.length > 0 && (

@@ -71,7 +71,7 @@ export const SurvivalTable = ({ name, rows }: { name: string; rows: Survival[] }
 
 export function SurvivalPanel() {
   // A failover has the daemon to itself.
-  const isCalm = isCurrent() && !model.nodes.some(node => node.state === "lost");
+  const isCalm = isCurrent() && !model.nodes.some(node => node.state === "lost" && !node.shut_down);
   const [renewals, setRenewals] = useState(0);
   const urgent = `${nodeStates()} ${model.vms.some(vm => vm.protection === "no")} ${renewals}`;
   const renew = { text: "Refresh", run: () => setRenewals(renewals + 1) };
