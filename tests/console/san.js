@@ -1,20 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The forms for volumes on an array. The nodes are whole machines, and have not logged in to it yet.
 import assert from "node:assert/strict";
-import { ctl, open, serve, steps } from "./browser.js";
+import { ctl, lab, open, serve, steps } from "./browser.js";
 
-const { SAN_TARGET: target, SAN_FIRST: first, SAN_SECOND: second } = process.env;
+const { SAN_PORTAL: portal, SAN_FIRST: first, SAN_SECOND: second } = process.env;
 const EMPTY = { "Layout": "lvm", "Create an empty volume on the blank LUN": true };
 const ui = await open(await serve("n1"));
 
 await steps({
-  async "a volume is added by its iSCSI target"() {
+  async "a volume is added from the list of its iSCSI target"() {
     await ui.go("volumes");
     await ui.button("Add volume").click();
-    await ui.fill({ "How": "An iSCSI target", "Name": "data1", "Target and portals": target, "LUN number": "1", "WWID": first, ...EMPTY });
+    await ui.fill({ "How": "An iSCSI target", "Name": "data1", "Server": portal, ...EMPTY });
+    await ui.button("Find LUNs", ui.dialog).click();
+    await ui.dialog.getByRole("radio", { name: first }).check();
     await ui.audit("volume-iscsi");
     await ui.confirm("Add volume");
     assert.equal(ctl("volume", "show", "data1").iscsi.portals.length, 2);
+  },
+
+  async "a search leaves the sessions and the records of open-iscsi as they are"() {
+    const traces = () => lab(["exec", "n1", "sh", "-c", `iscsiadm -m session -P 1; dmesg | grep -c 'connection.*error';
+      find /etc/iscsi /var/lib/iscsi -printf '%p %T@\\n'; true`]);
+    const before = traces();
+    assert.match(before, /LOGGED_IN/);
+    assert.deepEqual(ctl("volume", "find", portal).luns.map(lun => lun.use), ["volume data1", ""]);
+    assert.equal(traces(), before);
   },
 
   async "the next LUN is picked from a list"() {

@@ -11,7 +11,7 @@
 
 prepare_nodes n1 n2
 touch "$lab_dir/formatted"
-CONSOLE_LIMIT_S=400 SAN_TARGET=$array_iqn@$array_portals SAN_FIRST=$(wwid_of 1) SAN_SECOND=$(wwid_of 2) in_browser san
+CONSOLE_LIMIT_S=400 SAN_PORTAL=${array_portals%,*} SAN_FIRST=$(wwid_of 1) SAN_SECOND=$(wwid_of 2) in_browser san
 for volume in data2 data1; do
 	done_ ctl volume offline $volume --timeout 900s
 	done_ ctl volume remove $volume --yes
