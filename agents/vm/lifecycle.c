@@ -20,6 +20,7 @@
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
+#include "domain/device/ports.h"
 #include "domain/device/tpm.h"
 #include "domain/hardware.h"
 #include "migrate/libvirt/arrival.h"
@@ -383,6 +384,23 @@ static void empty_drives(const struct request *request, struct buf *xml)
 	buf_append_str(xml, emptied);
 }
 
+/* Only a boot comes this way: a restore and a migration bring their own definition. */
+static void add_spare_ports(struct buf *xml)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	_cleanup_(buf_free) struct buf roomy = { 0 };
+	char why[DOMAIN_WHY_SIZE];
+
+	if (domain_edit_read(buf_str(xml), xml->len, &hardware, why, sizeof(why)) < 0 ||
+	    !domain_ports_top_up(hardware))
+		return;
+	domain_edit_write(hardware, &roomy);
+	if (roomy.len > WIRE_XML_MAX)
+		return;
+	buf_reset(xml);
+	buf_append(xml, roomy.data, roomy.len);
+}
+
 static void start_it(struct request *request, virConnectPtr conn, const struct buf *xml,
 		     struct outcome *ret)
 {
@@ -426,6 +444,7 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 		return;
 	give_images(start, &chain, link, &xml);
 	empty_drives(request, &xml);
+	add_spare_ports(&xml);
 	if (guest_making(request->agent, request->guest) < 0) {
 		tpm_keeper_after_start(request->guest->uuid, false);
 		request_finish(request, link, WIRE__AGENT_REPLY__CODE__FAILED,

@@ -154,6 +154,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 		local->opened = DISKS_UNTOLD;
 		wire_free(steal_ptr(local->live));
 		wire_free(steal_ptr(local->needs));
+		wire_free(steal_ptr(local->ports));
 		local->live_reported = local->needs_epoch = 0;
 		free(local->upkeep.clock_failure);
 		local->upkeep = (struct local_upkeep){ 0 };
@@ -165,6 +166,7 @@ static void learn_domain(struct core *core, const Wire__DomainNews *news)
 		replace_string(&local->live_xml, news->live_xml);
 		wire_free(local->needs);
 		local->needs = news->needs ? wire_dup(&news->needs->base) : NULL;
+		exec_learn_ports(local);
 	}
 }
 

@@ -26,6 +26,7 @@ void exec_free(void *value)
 	free(local->text);
 	wire_free(local->live);
 	wire_free(local->needs);
+	wire_free(local->ports);
 	free(local->live_xml);
 	free(local->agreed_xml);
 	free(local->upkeep.clock_failure);

@@ -148,6 +148,7 @@ struct local_vm {
 	uint64_t live_reported, live_epoch;	/* digest that was sent last, in which epoch */
 	uint64_t live_ms;			/* and when */
 	Wire__Needs *needs;			/* NULL: not known */
+	Wire__GuestPorts *ports;		/* of live_xml; NULL: it has none */
 	uint64_t needs_epoch, needs_ms;		/* when it was sent last */
 	uint64_t lease_generation, lease_ms;	/* of its wait for leases, and since when */
 	uint64_t stop_generation, stop_ms;	/* of a stop that waits, and since when */
@@ -405,6 +406,10 @@ void exec_volume_free(void *value);
  * news.
  */
 void exec_tell_live(struct vm_context *context);
+/* Counts the free ports in a new live_xml. */
+void exec_learn_ports(struct local_vm *local);
+/* Reports that count alone, as exec_tell_live() does among other things. */
+void exec_tell_ports(struct vm_context *context);
 /* Can the definition with which a guest runs take the place of this one? */
 bool exec_may_adopt(const struct local_vm *local, const Wire__Essence *essence);
 /* A guest's live definition, with the edits of the stored one that the guest cannot know. */

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "domain/definition.h"
 #include "domain/device/choice.h"
+#include "domain/device/platform.h"
 #include "domain/device/vlans.h"
 #include "domain/edit_private.h"
 #include "domain/hardware_read.h"
@@ -244,14 +245,6 @@ static int set_topology(struct hardware *hardware, uint32_t vcpus, char *ret_why
 	return 0;
 }
 
-static bool is_q35(const struct hardware *hardware)
-{
-	const char *machine = dom_of(dom_child(hardware->root, "os"), "type", "machine");
-	char family[COLLECT_FAMILY_SIZE];
-
-	return strcmp(hardware_read_machine_family(machine ? machine : "", family), "q35") == 0;
-}
-
 /* Interrupts reach further vCPUs only through an IOMMU, and libvirt 9 adds none by itself. */
 static void remap_interrupts(struct hardware *hardware)
 {
@@ -282,10 +275,10 @@ int domain_edit_set_vcpus(struct hardware *hardware, uint32_t max, uint32_t now,
 		return edit_refuse(ret_why, why_size,
 				   "the VM's vCPUs are divided among several NUMA cells: change "
 				   "the cells in its definition (clusterctl vm edit)");
-	if (needs_iommu && !is_q35(hardware))
+	if (needs_iommu && !domain_platform_is(hardware, "q35"))
 		return edit_refuse(ret_why, why_size,
 				   "the VM's machine type supports at most %d vCPUs: use fewer, or "
-				   "change the machine type to q35 (clusterctl vm edit)",
+				   "change the machine type to q35 (clusterctl vm set)",
 				   HARDWARE_PLAIN_VCPUS);
 	if (max != before && set_topology(hardware, max, ret_why, why_size) < 0)
 		return -EINVAL;
@@ -374,8 +367,7 @@ void domain_edit_remove(struct hardware *hardware, hardware_kind kind, const cha
 		nets_set(hardware->root, name, NULL);
 }
 
-/* Behind the others of its kind, so that these keep their places. */
-static xmlNode *edit_insert_device(struct hardware *hardware, const char *element)
+xmlNode *edit_insert_device(struct hardware *hardware, const char *element)
 {
 	xmlNode *last = NULL;
 
@@ -401,8 +393,7 @@ bool domain_edit_next_target(char target[HARDWARE_TARGET_SIZE])
 	return true;
 }
 
-/* As in the VMs that the cluster makes: there is one I/O thread, and all virtio disks use it. */
-static bool disks_share_iothread(const struct hardware *hardware)
+bool edit_disks_share_iothread(const struct hardware *hardware)
 {
 	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
 	     at = dom_next(at, "disk"))
@@ -417,7 +408,7 @@ void domain_edit_add_disk(struct hardware *hardware, const struct edit_disk *dis
 {
 	const char *bus = disk->bus ? disk->bus : choice_bus(hardware, disk->target);
 	bool block = disk->is_device || strncmp(disk->path, "/dev/", 5) == 0;
-	bool has_iothread = strcmp(bus, "virtio") == 0 && disks_share_iothread(hardware);
+	bool has_iothread = strcmp(bus, "virtio") == 0 && edit_disks_share_iothread(hardware);
 	xmlNode *device = edit_insert_device(hardware, "disk"), *part;
 
 	dom_set_attr(device, "type", block ? "block" : "file");
@@ -496,7 +487,7 @@ void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic)
 
 void domain_edit_spare_ports(struct hardware *hardware)
 {
-	if (!is_q35(hardware))
+	if (!domain_platform_is(hardware, "q35"))
 		return;
 	for (const xmlNode *at = dom_element(hardware->devices); at; at = dom_element_next(at))
 		if (dom_attr_is(dom_child(at, "address"), "type", "pci") ||

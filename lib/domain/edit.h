@@ -71,7 +71,7 @@ enum edit_room { HARDWARE_ROOM_UNKNOWN, HARDWARE_ROOM_FULL, HARDWARE_ROOM_THIN }
 struct edit_disk {
 	const char *path;		/* of a file, or of a device below /dev */
 	const char *format;		/* raw, qcow2 */
-	const char *target;		/* not taken; what it begins with is its bus */
+	const char *target;		/* not taken */
 	const char *bus;		/* NULL: as the target says */
 	bool is_device;			/* also where its path does not say so */
 	bool readonly;
@@ -96,7 +96,7 @@ void domain_edit_add_nic(struct hardware *hardware, const struct edit_nic *nic);
 /*
  * A q35 machine has a port for each device, and libvirt makes no more than a definition needs: then
  * none can be added while it runs. This gives it spare ones, unless its devices have addresses
- * already.
+ * already. Each boot then tops them up (device/ports.h).
  */
 void domain_edit_spare_ports(struct hardware *hardware);
 

@@ -17,6 +17,10 @@ xmlNode *edit_find_device(const struct hardware *hardware, hardware_kind kind, c
 xmlNode *edit_need_child(xmlNode *parent, const char *name);
 /* Sets an attribute; the text if attribute is NULL. */
 void edit_set_number(xmlNode *node, const char *attribute, uint64_t number);
+/* Adds a device behind the others of its kind, so that these keep their places. */
+xmlNode *edit_insert_device(struct hardware *hardware, const char *element);
+/* Whether all virtio disks use the only I/O thread, as in the VMs that the cluster makes. */
+bool edit_disks_share_iothread(const struct hardware *hardware);
 /* node may be NULL. */
 void edit_drop_node(xmlNode *node);
 /* Writes the sentence, and returns -EINVAL. */

@@ -29,6 +29,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/definition.h \
 	%D%/device/boot_order.c \
 	%D%/device/boot_order.h \
+	%D%/device/bus.c \
+	%D%/device/bus.h \
 	%D%/device/changes_file.h \
 	%D%/device/choice.c \
 	%D%/device/choice.h \
@@ -52,6 +54,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/passthrough.h \
 	%D%/device/platform.c \
 	%D%/device/platform.h \
+	%D%/device/ports.c \
+	%D%/device/ports.h \
 	%D%/device/tpm.c \
 	%D%/device/tpm.h \
 	%D%/device/uplink_card.c \
@@ -170,6 +174,8 @@ unit_tests += \
 	tests/unit/domain/test_template \
 	tests/unit/domain/test_windows \
 	tests/unit/domain/test_edit \
+	tests/unit/domain/test_bus \
+	tests/unit/domain/test_ports \
 	tests/unit/domain/test_drives \
 	tests/unit/domain/test_device \
 	tests/unit/domain/test_metadata \

@@ -6,6 +6,8 @@
 
 #include "base/mem.h"
 #include "domain/allowed.h"
+#include "domain/device/bus.h"
+#include "domain/edit_private.h"
 #include "domain/hardware.h"
 #include "domain/xml_tree.h"
 #include "wire/message.h"
@@ -234,6 +236,8 @@ int sandbox_write(const char *xml, size_t size, const struct sandbox_files *file
 	if (add_firmware(os, dom_child(from, "os"), files->nvram, why) < 0 ||
 	    add_devices(devices, from, files, why) < 0)
 		return -EINVAL;
+	/* The addresses and names that kept its disks apart were not copied. */
+	domain_bus_settle(&(struct hardware){ doc, domain, devices });
 	dom_write(domain, out);
 	return 0;
 }

@@ -49,6 +49,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/switch.h \
 	%D%/outside.def \
 	%D%/outside.h \
+	%D%/ports.def \
+	%D%/ports.h \
 	%D%/quorum.def \
 	%D%/quorum.h \
 	%D%/plan.def \

@@ -8,6 +8,8 @@
 
 #include "base/buf.h"
 #include "domain/definition.h"
+#include "domain/device/bus.h"
+#include "domain/device/ports.h"
 #include "domain/edit.h"
 #include "migrate/libvirt/connection.h"
 #include "migrate/libvirt/qemu_process.h"
@@ -44,61 +46,67 @@ static void hotplug_fail(const struct changing *changing, const char *what)
 
 enum there { THERE, NOT_THERE, NOT_KNOWN };
 
-static enum there look_for(const struct changing *changing, struct buf *ret_xml)
+/* NULL: the outcome says why not. */
+static struct hardware *read_live(const struct changing *changing)
 {
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(changing->domain, 0);
-	_cleanup_(domain_edit_freep) struct hardware *live = NULL;
+	struct hardware *live = NULL;
 	char why[DOMAIN_WHY_SIZE];
 
-	if (!xml) {
+	if (!xml)
 		hotplug_fail(changing, "libvirt did not report the VM's devices");
-		return NOT_KNOWN;
-	}
-	if (domain_edit_read(xml, strlen(xml), &live, why, sizeof(why)) < 0) {
+	else if (domain_edit_read(xml, strlen(xml), &live, why, sizeof(why)) < 0)
 		outcome_set(changing->outcome, OUTCOME_FAILED, "%s", why);
+	return live;
+}
+
+static enum there look_for(const struct changing *changing, struct buf *ret_xml)
+{
+	_cleanup_(domain_edit_freep) struct hardware *live = read_live(changing);
+
+	if (!live)
 		return NOT_KNOWN;
-	}
 	return domain_edit_find(live, changing->change->kind, changing->change->device, ret_xml)
 		       ? THERE
 		       : NOT_THERE;
 }
 
-/* Is it the device that an earlier request added, or another one under the same name? */
-static bool is_the_one(const struct changing *changing, const char *there)
+static bool attach_xml(const struct changing *changing, const char *xml)
 {
-	const Wire__DomChange *change = changing->change;
-	const char *const devices[] = { there, change->xml };
-	struct hardware *hardware[] = { NULL, NULL };
-	char why[DOMAIN_WHY_SIZE];
-	bool same;
-
-	for (size_t i = 0; i < 2; i++) {
-		_cleanup_(buf_free) struct buf xml = { 0 };
-
-		buf_printf(&xml, "<domain><devices>%s</devices></domain>", devices[i]);
-		domain_edit_read(buf_str(&xml), xml.len, &hardware[i], why, sizeof(why));
-	}
-	same = hardware[0] && hardware[1] &&
-	       domain_edit_same(hardware[0], hardware[1], change->kind, change->device);
-	domain_edit_free(hardware[0]);
-	domain_edit_free(hardware[1]);
-	return same;
+	if (virDomainAttachDeviceFlags(changing->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0)
+		return true;
+	hotplug_fail(changing, "the device cannot be added while the VM is running");
+	return false;
 }
 
 static void hotplug_attach(const struct changing *changing)
 {
-	_cleanup_(buf_free) struct buf xml = { 0 };
-	enum there there = look_for(changing, &xml);
+	const Wire__DomChange *change = changing->change;
+	_cleanup_(domain_edit_freep) struct hardware *live = read_live(changing), *added = NULL;
+	_cleanup_(buf_free) struct buf alone = { 0 }, placed = { 0 };
+	char why[DOMAIN_WHY_SIZE];
 
-	if (there == THERE && !is_the_one(changing, buf_str(&xml)))
-		outcome_set(changing->outcome, OUTCOME_FAILED,
-			    "the guest already has a different device %s",
-			    changing->change->device);
-	if (there != NOT_THERE)
+	if (!live)
 		return;
-	if (virDomainAttachDeviceFlags(changing->domain, changing->change->xml,
-				       VIR_DOMAIN_AFFECT_LIVE) < 0)
-		hotplug_fail(changing, "the device cannot be added while the VM is running");
+	buf_printf(&alone, "<domain><devices>%s</devices></domain>", change->xml);
+	if (domain_edit_read(buf_str(&alone), alone.len, &added, why, sizeof(why)) < 0) {
+		outcome_set(changing->outcome, OUTCOME_FAILED, "%s", why);
+		return;
+	}
+	/* An earlier request may have added the device, or another one has the same name. */
+	if (domain_edit_find(live, change->kind, change->device, NULL)) {
+		if (!domain_edit_same(live, added, change->kind, change->device))
+			outcome_set(changing->outcome, OUTCOME_FAILED,
+				    "the guest already has a different device %s", change->device);
+		return;
+	}
+	if (domain_bus_lacks_controller(live, added, change->device) &&
+	    !attach_xml(changing, BUS_SCSI_CONTROLLER))
+		return;
+	domain_ports_place_card(added, change->device, live);
+	attach_xml(changing, domain_edit_find(added, change->kind, change->device, &placed)
+				     ? buf_str(&placed)
+				     : change->xml);
 }
 
 /* False: the device will not go. One that was asked to go before is on its way. */

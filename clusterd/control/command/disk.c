@@ -10,9 +10,11 @@
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/template.h"
 #include "clusterd/core/volume/lvm_disks.h"
+#include "domain/device/bus.h"
 #include "domain/device/choice.h"
 #include "domain/device/disk_limits.h"
 #include "messages/cluster.h"
+#include "messages/ports.h"
 #include "messages/snapshot.h"
 #include "messages/vm.h"
 
@@ -47,7 +49,8 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 		     struct edit_disk *ret)
 {
 	struct command_builder *builder = changing->builder;
-	const struct choice choice = { .is_taken = guest_has_target, .context = changing->runs };
+	const struct choice choice = { .bus = command_text(builder, "bus"),
+				       .is_taken = guest_has_target, .context = changing->runs };
 	int error = command_need_text(builder, "source", &ret->path);
 	bool thin = false;
 
@@ -85,10 +88,27 @@ static int take_disk(struct hardware_change *changing, char free_target[HARDWARE
 	return check_source(changing, changing->runs, ret->path);
 }
 
+static int take_bus(struct hardware_change *changing, struct edit_disk *disk)
+{
+	struct command_builder *builder = changing->builder;
+	char why[DOMAIN_WHY_SIZE];
+
+	if (!command_given(builder, "bus"))
+		disk->bus = choice_bus(changing->hardware, disk->target);
+	else if (command_need_text(builder, "bus", &disk->bus) < 0)
+		return -EINVAL;
+	else if (domain_bus_check(changing->hardware, disk->bus, why, sizeof(why)) < 0)
+		return REFUSE(builder, "invalid", "%s", why);
+	if (hardware_change_is_live(changing) && text_list_has("sata,ide", disk->bus))
+		return REFUSE(builder, "wrong-state", MSG_PORTS_BUS_NOT_LIVE, disk->bus,
+			      changing->vm->name);
+	return 0;
+}
+
 int command_disk_add(struct command_builder *builder)
 {
 	static const char *const keys[] = { "name", "source", "format", "target", "readonly",
-					    "thin", "next_start", NULL };
+					    "thin", "bus", "next_start", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	char free_target[HARDWARE_TARGET_SIZE];
 	struct edit_disk disk = { 0 };
@@ -96,9 +116,12 @@ int command_disk_add(struct command_builder *builder)
 
 	if (!error)
 		error = take_disk(&changing, free_target, &disk);
+	if (!error)
+		error = take_bus(&changing, &disk);
 	if (error)
 		return error;
 	domain_edit_add_disk(changing.hardware, &disk);
+	domain_bus_connect(changing.hardware, disk.target);
 	buf_printf(&changing.text,
 		   hardware_change_waits(&changing) ? MSG_VM_DISK_ADDED_NEXT : MSG_VM_DISK_ADDED,
 		   disk.target, disk.path);

@@ -8,9 +8,11 @@
 #include "base/mem.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/state/record.h"
+#include "domain/device/ports.h"
 #include "domain/hardware.h"
 #include "domain/way_back.h"
 #include "messages/message.h"
+#include "messages/ports.h"
 #include "messages/trial.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
@@ -96,6 +98,19 @@ int hardware_change_finish(struct hardware_change *changing)
 	return 0;
 }
 
+/* If the ports are not on record, libvirt decides. A change under way may free one. */
+static bool guest_has_port(const struct hardware_change *changing, hardware_kind kind,
+			   const char *device)
+{
+	const Wire__Needs *needs = changing->vm->needs;
+	Wire__GuestPorts ports;
+
+	if (!needs || !needs->ports || changing->vm->change)
+		return true;
+	ports = *needs->ports;
+	return domain_ports_take(&ports, changing->hardware, kind, device);
+}
+
 int hardware_change_plug(struct hardware_change *changing, hardware_kind kind, const char *device)
 {
 	_cleanup_(domain_edit_freep) struct hardware *after = NULL;
@@ -108,6 +123,9 @@ int hardware_change_plug(struct hardware_change *changing, hardware_kind kind, c
 	how = error ? NULL : changing_guest(changing, kind, device);
 	if (!how)
 		return error;
+	if (!guest_has_port(changing, kind, device))
+		return REFUSE(changing->builder, "wrong-state", MSG_PORTS_NONE_FREE,
+			      changing->vm->name);
 	if (domain_edit_read(change->xml, strlen(change->xml), &after, why, sizeof(why)) < 0 ||
 	    !domain_edit_find(after, kind, device, &xml))
 		return REFUSE(changing->builder, "invalid", MSG_VM_DEVICE_UNREADABLE);

@@ -16,6 +16,7 @@
 #include "clusterd/core/vm/start_order.h"
 #include "clusterd/runtime.h"
 #include "domain/definition.h"
+#include "domain/device/bus.h"
 #include "domain/device/medium.h"
 #include "domain/edit.h"
 #include "domain/hardware.h"
@@ -91,6 +92,20 @@ static int check_vlan_feature(struct command_builder *builder, const Wire__Essen
 	return 0;
 }
 
+/* NULL: the text stays as it is, so that a refusal names its lines. */
+static char *with_disks_apart(const char *xml)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
+	char why[DOMAIN_WHY_SIZE];
+	struct buf out = { 0 };
+
+	if (domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) < 0 ||
+	    !domain_bus_settle(hardware))
+		return NULL;
+	domain_edit_write(hardware, &out);
+	return buf_steal_str(&out);
+}
+
 /* An empty <genid/> gets kept_genid, or for NULL a new one. */
 static int read_definition(struct command_builder *builder, const char *xml, const Wire__Vm *vm,
 			   const char *kept_genid, struct domain **ret)
@@ -104,11 +119,11 @@ static int read_definition(struct command_builder *builder, const char *xml, con
 				      .mac_is_used = other_has_mac, .context = &question };
 	_cleanup_(domain_freep) struct domain *domain = NULL;
 	_cleanup_(freep) char *filled = domain_medium_put_back_stored(xml, vm->xml);
-	_cleanup_(freep) char *settled = NULL;
+	_cleanup_(freep) char *apart = with_disks_apart(filled ?: xml), *settled = NULL;
 	_cleanup_(buf_free) struct buf size = { 0 };
 	char why[DOMAIN_WHY_SIZE], genid[SHELL_UUID_SIZE];
 
-	xml = filled ?: xml;
+	xml = apart ?: filled ?: xml;
 	runtime_uuid(genid);
 	rules.genid = kept_genid ?: genid;
 	rules.tpm = feature_level(state) >= FEATURE_TPM ? DOMAIN_TPM_COPIED : DOMAIN_TPM_LOCAL;

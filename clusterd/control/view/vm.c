@@ -436,11 +436,22 @@ static json_t *view_vm_work(const struct view *view)
 	return words;
 }
 
+static const struct view_field ports_fields[] = {
+	{ "free", NUMBER, "the PCIe ports that can take a hot-plugged device" },
+	{ "has_scsi", BOOLEAN, "the guest has a SCSI controller, so a SCSI disk needs no port" },
+	{ "has_bridge", BOOLEAN, "it has a conventional PCI bus, so older cards need no port" },
+	{ 0 },
+};
+static const struct view_table ports_table = { "Ports", &wire__guest_ports__descriptor,
+					       ports_fields };
+
 static const struct view_field needs_fields[] = {
 	{ "cpu_vendor", TEXT, "`Intel`, `AMD` or `Hygon`" },
 	{ "cpu_model", TEXT, "the guest's CPU model" },
 	{ "cpu_features", TEXT, "the CPU features that the guest has seen" },
 	{ "machine", TEXT, "its machine type" },
+	{ "ports", OBJECT, "the ports of a q35 machine; `null`: it has none, or they are unknown",
+	  .of = &ports_table },
 	{ 0 },
 };
 static const struct view_table needs_table = { "Needs", &wire__needs__descriptor, needs_fields };

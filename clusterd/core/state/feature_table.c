@@ -244,6 +244,7 @@ static const struct feature_field fields[] = {
 	{ &wire__command__descriptor, 710, FEATURE_NETWORKS },
 	{ &wire__needs__descriptor, 630, FEATURE_CPU_REMEMBERED },
 	{ &wire__needs__descriptor, 631, FEATURE_CPU_REMEMBERED },
+	{ &wire__needs__descriptor, 830, FEATURE_GUEST_PORTS },
 	{ &wire__incident__descriptor, 640, FEATURE_INCIDENT_PROOF },
 	{ &wire__incident__descriptor, 641, FEATURE_INCIDENT_PROOF },
 	FEATURE_MORE_FIELDS

@@ -638,7 +638,8 @@ void apply_vm_needs(struct apply *apply)
 	if (vm->phase != WIRE__VM__PHASE__OFF)
 		record_message((ProtobufCMessage **)&vm->needs,
 			       needs->needs ? &needs->needs->base : NULL);
-	if (apply_has(apply, FEATURE_CPU_REMEMBERED))
+	/* A report of other ports repeats the comparison of the guest's start. */
+	if (apply_has(apply, FEATURE_CPU_REMEMBERED) && !(vm->needs && vm->needs->cpu_compared))
 		cpu_compare_needs(apply->state, vm, vm->needs);
 	apply_vm_close(apply, vm);
 }

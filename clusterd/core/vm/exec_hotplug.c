@@ -25,6 +25,8 @@ void exec_change(struct vm_context *context)
 
 	if (exec_busy(context, SLOT_CHANGE))
 		return;
+	/* The count comes before the result, because the next command may follow that at once. */
+	exec_tell_ports(context);
 	if (!done || done->op != context->vm->action_op)
 		exec_ask_change(context);
 	else if (is_unknown(context, done) && !exec_too_soon(context, ASK_CHANGE))

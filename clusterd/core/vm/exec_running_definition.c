@@ -4,8 +4,10 @@
 
 #include "base/mem.h"
 #include "clusterd/core/executor_private.h"
+#include "clusterd/core/state/feature.h"
 #include "domain/adoption.h"
 #include "domain/device/boot_order.h"
+#include "domain/device/ports.h"
 #include "domain/hardware.h"
 #include "domain/tuning.h"
 #include "migrate/cpu_features.h"
@@ -165,15 +167,40 @@ static bool is_told(const struct vm_context *context, const Wire__Needs *now)
 			 !cpu_set_has(now->cpu_features, CPU_TIE));
 }
 
+static bool ports_equal(const Wire__GuestPorts *a, const Wire__GuestPorts *b)
+{
+	return a && b ? a->free == b->free && a->has_scsi == b->has_scsi &&
+				a->has_bridge == b->has_bridge
+		      : a == b;
+}
+
+void exec_learn_ports(struct local_vm *local)
+{
+	Wire__GuestPorts *ports = local->live_xml ? domain_ports_read(local->live_xml) : NULL;
+
+	/* The next hot-plug is planned with this count, so its report must not wait. */
+	if (!ports_equal(local->ports, ports))
+		local->needs_epoch = 0;
+	wire_free(local->ports);
+	local->ports = ports;
+}
+
 static void tell_needs(struct vm_context *context)
 {
 	struct local_vm *local = context->local;
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__VmNeeds needs = WIRE__VM_NEEDS__INIT;
+	bool counts_ports = feature_level(context->core->state) >= FEATURE_GUEST_PORTS;
 	Wire__Needs now;
 
-	if (!needs_now(context, &now) || is_told(context, &now))
+	if (!needs_now(context, &now))
 		return;
+	if (is_told(context, &now)) {
+		if (!counts_ports || ports_equal(context->vm->needs->ports, local->ports))
+			return;
+		now = *context->vm->needs;
+	}
+	now.ports = counts_ports ? local->ports : NULL;
 	if (local->needs_epoch == context->core->standing.epoch &&
 	    context->core->now_ms < local->needs_ms + LIVE_AGAIN_MS) {
 		update_wake(context->update, local->needs_ms + LIVE_AGAIN_MS);
@@ -187,6 +214,12 @@ static void tell_needs(struct vm_context *context)
 	command.body_case = WIRE__COMMAND__BODY_VM_NEEDS;
 	command.vm_needs = &needs;
 	core_propose(context->core, &command, context->update);
+}
+
+void exec_tell_ports(struct vm_context *context)
+{
+	if (context->local->ports)
+		tell_needs(context);
 }
 
 void exec_tell_live(struct vm_context *context)

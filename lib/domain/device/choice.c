@@ -60,7 +60,8 @@ const char *choice_bus(const struct hardware *hardware, const char *target)
 	     at = dom_next(at, "disk")) {
 		const char *other = dom_of(at, "target", "dev"), *bus = dom_of(at, "target", "bus");
 
-		if (other && bus && strncmp(other, target, 2) == 0)
+		/* A disk that was moved off virtio has kept its name, and sets no example. */
+		if (other && bus && strncmp(other, target, 2) == 0 && *target != 'v')
 			return bus;
 	}
 	return strncmp(target, "vd", 2) == 0 ? "virtio" : strncmp(target, "hd", 2) == 0 ? "ide"
@@ -73,19 +74,39 @@ static bool target_is_later(const char *one, const char *other)
 	return (*one - *other ?: (int)strlen(one) - (int)strlen(other) ?: strcmp(one, other)) > 0;
 }
 
-void choice_target(const struct hardware *hardware, const struct choice *choice,
-		   char ret[HARDWARE_TARGET_SIZE])
+static const char *choice_first_target(const struct choice *choice)
 {
-	const xmlNode *at = choice->follows_disks ? dom_child(hardware->devices, "disk") : NULL;
+	const char *bus = choice->bus ?: choice->lacks_virtio ? "sata" : "virtio";
+
+	return strcmp(bus, "virtio") == 0 ? "vda" : strcmp(bus, "ide") == 0 ? "hda" : "sda";
+}
+
+static const char *choice_last_target(const struct hardware *hardware)
+{
 	const char *last = "";
 
-	for (; at; at = dom_next(at, "disk")) {
+	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
+	     at = dom_next(at, "disk")) {
 		const char *its = dom_of(at, "target", "dev") ?: "";
 
 		if (choice_is_disk(at) && domain_edit_is_target(its) && target_is_later(its, last))
 			last = its;
 	}
-	text_copy(ret, HARDWARE_TARGET_SIZE, *last ? last : choice->lacks_virtio ? "sda" : "vda");
+	return last;
+}
+
+const char *choice_last_bus(const struct hardware *hardware)
+{
+	return dom_of(edit_find_device(hardware, WIRE__DOM_CHANGE__KIND__DISK,
+				       choice_last_target(hardware)), "target", "bus");
+}
+
+void choice_target(const struct hardware *hardware, const struct choice *choice,
+		   char ret[HARDWARE_TARGET_SIZE])
+{
+	const char *last = choice->follows_disks ? choice_last_target(hardware) : "";
+
+	text_copy(ret, HARDWARE_TARGET_SIZE, *last ? last : choice_first_target(choice));
 	while (choice_is_taken(hardware, choice, WIRE__DOM_CHANGE__KIND__DISK, ret) &&
 	       domain_edit_next_target(ret))
 		continue;

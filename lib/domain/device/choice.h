@@ -13,6 +13,7 @@
 struct choice {
 	bool lacks_virtio;	/* the guest of a machine without disks has no virtio drivers */
 	bool follows_disks;	/* a new disk comes after the last one, on the same bus */
+	const char *bus;	/* of a new disk, if that is given */
 	/* Tells whether a MAC address or a target is in use outside of the definition. */
 	bool (*is_taken)(const void *context, const char *name);
 	const void *context;
@@ -33,6 +34,8 @@ void choice_mac(const struct hardware *hardware, const struct choice *choice, co
  */
 void choice_target(const struct hardware *hardware, const struct choice *choice,
 		   char ret[HARDWARE_TARGET_SIZE]);
+/* Returns the bus of the disk that follows_disks goes by, or NULL. */
+const char *choice_last_bus(const struct hardware *hardware);
 /* Returns the bus of a new disk with that target; it lasts as long as the definition. */
 const char *choice_bus(const struct hardware *hardware, const char *target);
 

@@ -8,6 +8,7 @@
 #include "domain/allowed.h"
 #include "domain/definition.h"
 #include "domain/device/boot_order.h"
+#include "domain/device/bus.h"
 #include "domain/device/platform.h"
 #include "domain/edit_private.h"
 #include "domain/hardware_read.h"
@@ -22,22 +23,12 @@ static const char *machine_family(const struct hardware *hardware, char ret[COLL
 		dom_of(dom_child(hardware->root, "os"), "type", "machine") ?: "", ret);
 }
 
-/* Without a bus, libvirt goes by the target. */
-static const char *bus_of(const xmlNode *disk)
-{
-	const char *target = dom_of(disk, "target", "dev") ?: "";
-
-	return dom_of(disk, "target", "bus") ?: *target == 'v' ? "virtio"
-					      : *target == 'h' ? "ide"
-							       : "scsi";
-}
-
 /* NULL: the disk is on another bus, or libvirt chooses the controller. */
 static const xmlNode *scsi_controller_of(const struct hardware *hardware, const xmlNode *disk)
 {
 	const char *index = dom_of(disk, "address", "controller") ?: "0";
 
-	if (strcmp(bus_of(disk), "scsi") != 0)
+	if (strcmp(bus_of_disk(disk), "scsi") != 0)
 		return NULL;
 	for (const xmlNode *at = dom_child(hardware->devices, "controller"); at;
 	     at = dom_next(at, "controller"))
@@ -82,7 +73,7 @@ static bool address_is_taken(const struct hardware *hardware, const xmlNode *old
 {
 	for (const xmlNode *at = dom_child(hardware->devices, "disk"); at;
 	     at = dom_next(at, "disk"))
-		if (strcmp(bus_of(at), bus_of(old)) == 0 && dom_child(at, "address") &&
+		if (strcmp(bus_of_disk(at), bus_of_disk(old)) == 0 && dom_child(at, "address") &&
 		    part_is_same(dom_child(at, "address"), dom_child(old, "address")))
 			return true;
 	return false;
@@ -109,15 +100,15 @@ static void return_to_bus(struct hardware *hardware, const struct hardware *form
 	const xmlNode *address = dom_child(old, "address"), *controller;
 	char family[COLLECT_FAMILY_SIZE];
 
-	if (strcmp(bus_of(old), "virtio") != 0)
+	if (strcmp(bus_of_disk(old), "virtio") != 0)
 		dom_drop_attr(dom_child(disk, "driver"), "iothread");
 	/* A q35 machine has no IDE, and would not start. */
-	if (strcmp(bus_of(old), "ide") == 0 &&
+	if (strcmp(bus_of_disk(old), "ide") == 0 &&
 	    strcmp(machine_family(hardware, family), "q35") == 0) {
 		dom_set_attr(target, "bus", "sata");
 		return;
 	}
-	dom_set_attr(target, "bus", bus_of(old));
+	dom_set_attr(target, "bus", bus_of_disk(old));
 	copy_attributes(target, dom_child(old, "target"), "removable,rotation_rate");
 	/* An address on PCI may lie on a bus that is gone, so libvirt chooses that anew. */
 	if (has_its_target && dom_attr_is(address, "type", "drive") &&
@@ -267,11 +258,11 @@ void domain_former_compare_disk(const struct hardware *former, const struct hard
 	static const char other_id[] = "the disk has another name in /dev/disk/by-id";
 	const xmlNode *old = edit_find_device(former, DISK, disk.then);
 	const xmlNode *now = edit_find_device(hardware, DISK, disk.now);
-	const bool same_bus = strcmp(bus_of(old), bus_of(now)) == 0;
+	const bool same_bus = strcmp(bus_of_disk(old), bus_of_disk(now)) == 0;
 	const struct {
 		const char *what, *then, *now, *none, *effect;
 	} traits[] = {
-		{ "bus", bus_of(old), bus_of(now), "", no_driver },
+		{ "bus", bus_of_disk(old), bus_of_disk(now), "", no_driver },
 		{ "SCSI controller",
 		  same_bus ? dom_attr(scsi_controller_of(former, old), "model") : NULL,
 		  same_bus ? dom_attr(scsi_controller_of(hardware, now), "model") : NULL,

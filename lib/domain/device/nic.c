@@ -359,6 +359,22 @@ const char *domain_nic_nets(const struct hardware *hardware)
 	return nets_text(hardware->root);
 }
 
+void domain_nic_set_model(struct hardware *hardware, const char *mac, const char *model)
+{
+	xmlNode *interface = edit_find_device(hardware, NIC, mac);
+
+	dom_set_attr(edit_need_child(interface, "model"), "type", model);
+	if (strncmp(model, "virtio", strlen("virtio")) == 0)
+		return;
+	edit_drop_node(dom_child(interface, "driver"));
+	edit_drop_node(dom_child(interface, "mtu"));
+}
+
+void domain_nic_set_mac(struct hardware *hardware, const char *mac, const char *new_mac)
+{
+	vlans_set_mac(edit_find_device(hardware, NIC, mac), new_mac);
+}
+
 bool nic_is_mac(const char *text)
 {
 	static const char form[] = "xx:xx:xx:xx:xx:xx";

@@ -52,6 +52,13 @@ bool domain_nic_read(const struct hardware *hardware, const char *mac, struct ni
 int domain_nic_change(struct hardware *hardware, const char *mac,
 		      const struct nic_settings *settings, char *ret_why, size_t why_size);
 
+/*
+ * These give a card another model or address, and keep its PCI address and its place in the boot
+ * order. The card must be there. A model other than virtio loses its queues and its MTU.
+ */
+void domain_nic_set_model(struct hardware *hardware, const char *mac, const char *model);
+void domain_nic_set_mac(struct hardware *hardware, const char *mac, const char *new_mac);
+
 /* Its interface on the node, by a live definition; NULL: it has none. */
 const char *domain_nic_tap(const struct hardware *hardware, const char *mac);
 /* The VLANs of all cards, and the names of their networks (vlans.h). */

@@ -28,6 +28,7 @@
 #include "messages/network_proof.h"
 #include "messages/outside.h"
 #include "messages/plan.h"
+#include "messages/ports.h"
 #include "messages/quorum.h"
 #include "messages/retention.h"
 #include "messages/site.h"
