@@ -389,6 +389,9 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/spec/read.c \
 	%D%/spec/read.h \
 	%D%/spec/run.c \
+	%D%/spec/command.c \
+	%D%/spec/command.h \
+	%D%/spec/spelling.c \
 	%D%/spec/settings.c \
 	%D%/spec/settings.h \
 	%D%/validate/facts.c \

@@ -15,6 +15,7 @@
 #include "domain/device/disk_discard.h"
 #include "domain/device/disk_limits.h"
 #include "domain/device/nic.h"
+#include "domain/device/platform.h"
 
 struct device_list {
 	const char *field;	/* of the essence */
@@ -183,6 +184,8 @@ static void describe_disk(const struct hardware *hardware, json_t *disk)
 	domain_disk_limits_read(hardware, field_text(disk, "target"), &limits);
 	set_number(disk, "rate_bytes_s", limits.bytes_s);
 	set_number(disk, "iops", limits.iops);
+	json_object_set_new(disk, "bus",
+			    json_string(domain_platform_bus(hardware, field_text(disk, "target"))));
 	json_object_set_new(disk, "discard",
 			    json_boolean(domain_disk_discards(hardware,
 							      field_text(disk, "target"))));
@@ -217,13 +220,15 @@ static void row_of_disk(struct table *table, const json_t *disk, void *context)
 	cell_bytes(table, json_object_get(disk, "rate_bytes_s"), "/s");
 	cell_number(table, field_number(disk, "iops"));
 	table_cell(table, field_true(disk, "discard") ? "yes" : "");
+	table_cell(table, field_text(disk, "bus"));
 	table_cell(table, field_text(disk, "source"));
 }
 
 int cmd_vm_disk_list(struct ctl *ctl, const struct cli_call *call)
 {
 	static const char *const columns[] = { "VM",   "TARGET", "FORMAT",  "SIZE",   "USED",
-					       "RATE", "IOPS",	 "DISCARD", "SOURCE", NULL };
+					       "RATE", "IOPS",	 "DISCARD", "BUS",    "SOURCE",
+					       NULL };
 	static const struct device_list list = {
 		"disks", describe_disk,
 		{ .columns = columns, .right = 0xf << 3, .row = row_of_disk, .undated = true,

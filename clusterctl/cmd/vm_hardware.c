@@ -11,6 +11,7 @@
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/content/listing.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/spec/command.h"
 #include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/new_disk.h"
@@ -212,6 +213,8 @@ int cmd_vm_set(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	int exit;
 
+	if (spec_command_is_asked(call))
+		return cmd_vm_set_by_spec(ctl, call);
 	if (find_boot_order(call))
 		return set_boot_order(ctl, call);
 	if (sizes && sizes == call->words_n - 1)
@@ -356,7 +359,7 @@ static bool disk_create_file(struct ctl *ctl, const char *path, const char *form
 	close(fd);
 	/* The daemon closes a connection that is idle for long. */
 	ctl_disconnect(ctl);
-	if (new_disk_create(path, format, bytes, false, &why) == 0)
+	if (new_disk_create(path, format, bytes, cli_has(ctl->call, "thin"), &why) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "cannot create %s: %s", path, why);
 	unlink(path);
@@ -370,6 +373,11 @@ static bool disk_prepare_file(struct ctl *ctl, const struct cli_call *call, cons
 
 	if (size)
 		return disk_create_file(ctl, path, format, size, ret_error);
+	if (cli_has(call, "thin")) {
+		*ret_error = ctl_error_input(EXIT_USAGE, "--thin", "--thin applies only to a new "
+					     "disk: omit it, or specify a size");
+		return false;
+	}
 	if (!is_missing(path))
 		return true;
 	*ret_error = ctl_error_input(EXIT_FAILED, cli_word(call, 1),
@@ -412,6 +420,7 @@ static json_t *disk_request(const struct cli_call *call, const char *path, const
 	put_text(request, "source", path);
 	put_text(request, "format", format);
 	put_text(request, "target", cli_value(call, "target"));
+	put_text(request, "bus", cli_value(call, "bus"));
 	json_object_set_new(request, "readonly", json_boolean(cli_has(call, "readonly")));
 	if (cli_has(call, "plan"))
 		json_object_set_new(request, "plan", json_true());
@@ -429,8 +438,11 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 		      const json_t *vm, struct new_disks *disks, struct ctl_error *ret_error)
 {
 	const char *format = cli_value(call, "format"), *wanted = cli_value(call, "target");
-	_cleanup_(freep) char *word = mem_printf("%s%s%s", cli_word(call, 1),
-						 format ? ",format=" : "", format ? format : "");
+	_cleanup_(freep) char *word = mem_printf("%s%s%s%s", cli_word(call, 1),
+						 format ? ",format=" : "", format ? format : "",
+						 cli_has(call, "thin") ? ",thin=yes" : "");
+	const struct choice choice = { .bus = cli_value(call, "bus"), .is_taken = vm_has_target,
+				       .context = vm };
 	char target[HARDWARE_TARGET_SIZE];
 
 	if (!new_disks_read(disks, volumes, word, ret_error))
@@ -441,7 +453,7 @@ static bool make_disk(struct ctl *ctl, const struct cli_call *call, const json_t
 	    !new_disks_choose_directories(disks, ctl, ret_error))
 		return false;
 	/* The file is named after the target that the cluster nearly always gives the disk. */
-	choice_target(NULL, &(struct choice){ .is_taken = vm_has_target, .context = vm }, target);
+	choice_target(NULL, &choice, target);
 	new_disks_place(disks, 0, wanted && text_valid_name(wanted, 8) ? wanted : target);
 	if (!cli_has(call, "plan"))
 		return new_disks_make(disks, ctl, ret_error);
@@ -517,8 +529,9 @@ static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 	request = disk_request(call, path, format);
 	if (cli_has(call, "size")) {
 		_cleanup_(freep) char *home = directory_of_disk(path);
+		bool is_thin = cli_has(call, "thin") || discard_suits_unreserved(home);
 
-		json_object_set_new(request, "thin", json_boolean(discard_suits_unreserved(home)));
+		json_object_set_new(request, "thin", json_boolean(is_thin));
 	}
 	return disk_send_add(ctl, call, path, format, request);
 }
@@ -615,8 +628,11 @@ static int send_settings(struct ctl *ctl, const struct cli_call *call, size_t fi
 
 int cmd_vm_disk_set(struct ctl *ctl, const struct cli_call *call)
 {
-	json_t *request = json_pack("{s:s,s:s}", "do", "vm-disk-set", "name", cli_word(call, 0));
+	json_t *request;
 
+	if (spec_command_is_asked(call))
+		return cmd_vm_set_by_spec(ctl, call);
+	request = json_pack("{s:s,s:s}", "do", "vm-disk-set", "name", cli_word(call, 0));
 	put_text(request, "target", cli_word(call, 1));
 	return send_settings(ctl, call, 2, request);
 }
@@ -644,6 +660,8 @@ int cmd_vm_nic_set(struct ctl *ctl, const struct cli_call *call)
 				       word);
 		return ctl_fail(ctl, &error);
 	}
+	if (spec_command_is_asked(call))
+		return cmd_vm_set_by_spec(ctl, call);
 	return send_settings(ctl, call, 1, request_of(call, "vm-nic-set"));
 }
 

@@ -10,6 +10,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/content/deadline.h"
+#include "clusterctl/spec/command.h"
 #include "clusterctl/spec/plan.h"
 #include "clusterctl/spec/settings.h"
 
@@ -88,18 +89,15 @@ static void print_changes(const struct ctl *ctl, const json_t *changes)
 		table_write(table, stdout, ctl->colour);
 }
 
-int cmd_vm_apply(struct ctl *ctl, const struct cli_call *call)
+/* The name and the options are those of ctl->call, which is a call of vm apply. */
+static int document_apply(struct ctl *ctl, const json_t *document)
 {
-	json_auto_t *document = NULL, *result = NULL;
+	const struct cli_call *call = ctl->call;
 	_cleanup_(spec_plan_free) struct spec_plan plan = { 0 };
 	struct ctl_error error = { 0 };
+	json_auto_t *result = NULL;
 
-	if (cli_has(call, "linked") && !cli_has(call, "clone-of")) {
-		error = ctl_error_make(EXIT_USAGE, "invalid", "--linked needs --clone-of");
-		return ctl_fail(ctl, &error);
-	}
-	if (document_read(cli_word(call, 1), &document, &error) &&
-	    spec_plan_make(&plan, ctl, cli_word(call, 0), document, &error))
+	if (spec_plan_make(&plan, ctl, cli_word(call, 0), document, &error))
 		result = spec_plan_run(&plan, &error);
 	if (!result) {
 		spec_settings_blame(plan.given, cli_word(call, 0), &error);
@@ -112,4 +110,50 @@ int cmd_vm_apply(struct ctl *ctl, const struct cli_call *call)
 	ctl_say_as(field_true(result, "restarted") ? SEVERITY_OUTAGE : SEVERITY_NOTE, "%s",
 		   field_text(result, "text"));
 	return ctl->json ? ctl_print_json(json_incref(result)) : EXIT_OK;
+}
+
+int cmd_vm_apply(struct ctl *ctl, const struct cli_call *call)
+{
+	json_auto_t *document = NULL;
+	struct ctl_error error = { 0 };
+
+	if (cli_has(call, "linked") && !cli_has(call, "clone-of")) {
+		error = ctl_error_make(EXIT_USAGE, "invalid", "--linked needs --clone-of");
+		return ctl_fail(ctl, &error);
+	}
+	if (!document_read(cli_word(call, 1), &document, &error))
+		return ctl_fail(ctl, &error);
+	return document_apply(ctl, document);
+}
+
+int cmd_vm_set_by_spec(struct ctl *ctl, const struct cli_call *call)
+{
+	static const char *const words[] = { "vm", "apply" }, *const passed[] = { "plan",
+										  "restart" };
+	const struct cli_call *own = ctl->call;
+	json_auto_t *vm = NULL, *document = NULL;
+	struct ctl_error error = { 0 };
+	struct cli_call apply;
+	json_t *spec;
+	size_t used;
+	int exit;
+
+	content_deadline_begin(ctl);
+	vm = spec_ask_vm(ctl, cli_word(call, 0), &error);
+	content_deadline_end();
+	spec = vm ? spec_command_translate(call, json_object_get(vm, "spec"), &error) : NULL;
+	document = spec ? json_pack("{s:o}", "spec", spec) : NULL;
+	if (!document || !document_check(document, &error))
+		return ctl_fail(ctl, &error);
+	apply = (struct cli_call){ call->cli, cli_find(call->cli, words, ARRAY_SIZE(words), &used),
+				   { cli_word(call, 0) }, 1 };
+	/* The lists of devices are those that were just read, and would detach a newer one. */
+	cli_give(&apply, "if-match", field_text(vm, "etag"));
+	for (size_t i = 0; i < ARRAY_SIZE(passed); i++)
+		if (cli_has(call, passed[i]))
+			cli_give(&apply, passed[i], NULL);
+	ctl->call = &apply;
+	exit = document_apply(ctl, document);
+	ctl->call = own;
+	return exit;
 }

@@ -8,6 +8,8 @@
 			"apply the change at the VM's next start, not to the running guest" \
 	}
 
+#define RESTART { "restart", NULL, "stop and start the VM if other hardware waits for that" }
+
 #define SETTINGS                                                                                   \
 	{                                                                                          \
 		"set", "KEY=VALUE", "a setting, as for vm set", CLI_KEYS, .repeats = true          \
@@ -18,7 +20,7 @@
 	{ "force", NULL, "open the tray even if the guest has locked it" }, NEXT_START
 
 /* The first HARDWARE_KEYS are for vm set only: a new definition has these values itself. */
-enum { HARDWARE_KEYS = 3 };
+enum { HARDWARE_KEYS = 7 };
 
 static const struct cli_key set_keys[] = {
 	{ "memory", "SIZE|SIZE/MAX",
@@ -27,6 +29,10 @@ static const struct cli_key set_keys[] = {
 	{ "vcpus", "N|N/MAX",
 	  "virtual CPUs, like 2; with 2/8 they can be raised to 8 while the VM runs" },
 	{ "boot", "DEVICE,...", "boot order: disk, cdrom, network, or a device like vda" },
+	{ "machine", "q35|pc", "machine type; pc is the older i440FX" },
+	{ "firmware", "uefi|bios", "firmware, for which the guest must have a boot loader" },
+	{ "bus", "virtio|scsi|sata|ide", "bus of all hard disks" },
+	{ "nic_model", "MODEL", "model of all network cards, like virtio or e1000e" },
 	{ "tags", "TAG,...",
 	  "tags for selecting the VM; +TAG adds one, -TAG removes one", CLI_TAG },
 	{ "notes", "TEXT", "a note for other administrators" },
@@ -102,6 +108,8 @@ static const struct cli_key nic_set_keys[] = {
 	{ "mac", "ADDRESS",
 	  "which card, if the VM has several; the address also works without mac=",
 	  CLI_MAC },
+	{ "new_mac", "ADDRESS", "another MAC address for the card", CLI_MAC },
+	{ "model", "MODEL", "model of the card, like virtio or e1000e" },
 	{ "bridge", "BRIDGE", "a bridge on the nodes, like br0" },
 	{ "net", "NETWORK", "a network of the cluster, in place of bridge and vlan", CLI_NETWORK },
 	{ "network", "NETWORK", "a libvirt network on the nodes, like default" },
@@ -113,11 +121,12 @@ static const struct cli_key nic_set_keys[] = {
 	{ 0 },
 };
 
-#define nic_add_keys (nic_set_keys + 1)
+#define nic_add_keys (nic_set_keys + 3)
 
 static const struct cli_key disk_keys[] = {
 	{ "rate", "SIZE|none", "maximum bytes per second, like 100M" },
 	{ "iops", "N|none", "maximum requests per second" },
+	{ "bus", "virtio|scsi|sata|ide", "the disk's bus, from the VM's next start on" },
 	{ 0 },
 };
 
@@ -316,7 +325,8 @@ static const struct cli_command commands[] = {
 			  "create a disk on a volume, like data1:20G, or give the path of an "
 			  "existing disk",
 			  CLI_VOLUME, .repeats = true },
-			{ "nic", "KEY=VALUE", "add a network card, like net=dmz or bridge=br0",
+			{ "nic", "KEY=VALUE",
+			  "add a network card, like net=dmz or bridge=br0,model=e1000e,mac=ADDRESS",
 			  CLI_TEXT, .repeats = true },
 			{ "memory", "SIZE", "memory of a new VM (default 4G)", CLI_SIZE },
 			{ "cpus", "N", "virtual CPUs of a new VM (default 2)" },
@@ -325,9 +335,10 @@ static const struct cli_command commands[] = {
 			  "firmware of a new VM (default uefi, if all nodes support it)" },
 			{ "nvram", "PATH",
 			  "existing UEFI variables to use for a new VM", CLI_FILE },
-			{ "bus", "sata|virtio",
-			  "use sata for a guest without virtio drivers; it then also gets e1000e "
-			  "network cards" },
+			{ "machine", "q35|pc", "machine type of a new VM (default q35)" },
+			{ "bus", "sata|scsi|virtio",
+			  "bus of the disks; use sata for a guest without virtio drivers, which "
+			  "then also gets e1000e network cards" },
 			{ "os", "windows|other",
 			  "windows: a new VM gets Secure Boot, a TPM and the other features that "
 			  "Windows needs" },
@@ -466,18 +477,21 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm set",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
-		.options = { ONLY_PLAN, NEXT_START },
+		.options = { ONLY_PLAN, NEXT_START, RESTART },
 		.keys = set_keys,
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_set,
-		.brief = "change settings, memory or CPUs of a VM",
+		.brief = "change settings, memory, CPUs or firmware of a VM",
 		.help = "Changes a VM's settings; either all changes are applied or none. memory= "
 			"and vcpus= cannot be combined with other settings. Where possible these "
 			"two change while the VM runs; the output shows what has to wait for the "
 			"next start. boot= also needs a separate command, and takes effect at the "
-			"next start.",
+			"next start. So do machine=, bus= and nic_model=. These can be combined "
+			"with each other, with --restart, and with firmware=, which needs that "
+			"option while the VM runs.",
 		.example = "  clusterctl vm set web1 priority=high owners=n1,n2 stop_timeout=90s\n"
-			   "  clusterctl vm set web1 memory=8G vcpus=4",
+			   "  clusterctl vm set web1 memory=8G vcpus=4\n"
+			   "  clusterctl vm set web1 bus=virtio nic_model=virtio --restart",
 	},
 	{
 		.words = "vm spec",
@@ -551,6 +565,9 @@ static const struct cli_command commands[] = {
 			  "default for VOLUME:SIZE: the setting vm.disk_format)" },
 			{ "target", "TARGET",
 			  "device name in the guest, like vdb (default: the next free name)" },
+			{ "bus", "virtio|scsi|sata|ide",
+			  "bus of the disk (default: according to its target, or else virtio)" },
+			{ "thin", NULL, "let a new disk take space only as the guest fills it" },
 			{ "readonly", NULL, "attach the disk read-only" },
 			ONLY_PLAN,
 			NEXT_START,
@@ -614,13 +631,14 @@ static const struct cli_command commands[] = {
 		.words = "vm disk set",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "TARGET", CLI_DISK, CLI_ONE },
 			  { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
-		.options = { ONLY_PLAN },
+		.options = { ONLY_PLAN, RESTART },
 		.keys = disk_keys,
 		.flags = CLI_CHANGES,
 		.run = cmd_vm_disk_set,
-		.brief = "limit a disk's I/O, even while the VM runs",
+		.brief = "limit a disk's I/O, or change its bus",
 		.help = "Limits a disk's combined reads and writes, so that one guest cannot "
-			"monopolize the storage.",
+			"monopolize the storage. Limits apply at once. bus= needs a separate "
+			"command; the disk keeps its TARGET on any bus.",
 		.example = "  clusterctl vm disk set web1 vda rate=100M iops=2000",
 	},
 	{
@@ -761,14 +779,16 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm nic set",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "KEY=VALUE", CLI_KEYS, CLI_MANY } },
-		.options = { ONLY_PLAN, NEXT_START },
+		.options = { ONLY_PLAN, NEXT_START, RESTART },
 		.keys = nic_set_keys,
 		.flags = CLI_CHANGES | CLI_FIRST_KEY,
 		.run = cmd_vm_nic_set,
 		.brief = "change a network card, even while the VM runs",
 		.help = "Connects a network card to another bridge, network or VLAN, sets its link "
 			"up or down, or limits its bandwidth. The guest keeps the card and its MAC "
-			"address. Changes to queues= and mtu= take effect at the VM's next start.",
+			"address. Changes to queues=, mtu= and model= take effect at the VM's next "
+			"start. With new_mac=, the card of a running guest is unplugged and "
+			"plugged in again. model= and new_mac= need a separate command.",
 		.example = "  clusterctl vm nic set web1 net=dmz\n"
 			   "  clusterctl vm nic set web1 bridge=br1 vlan=20\n"
 			   "  clusterctl vm nic set web1 52:54:00:12:34:56 link=down",

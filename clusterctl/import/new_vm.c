@@ -9,6 +9,7 @@
 #include "api/json_field.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "base/user_input.h"
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/import/import.h"
 #include "clusterctl/import/windows.h"
@@ -17,7 +18,9 @@
 #include "clusterctl/vm/identity.h"
 #include "clusterctl/vm/new_disk.h"
 #include "domain/definition.h"
+#include "domain/device/bus.h"
 #include "domain/device/choice.h"
+#include "domain/device/platform.h"
 #include "domain/import.h"
 #include "domain/template.h"
 #include "wire/limits.h"
@@ -32,7 +35,8 @@ struct new_vm {
 /* ---- what is asked for ---- */
 
 /* Options that a definition states itself. */
-static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware", "nvram", "bus" };
+static const char *const of_machine[] = { "memory", "cpus", "cdrom", "firmware", "nvram", "bus",
+					  "machine" };
 
 static const char *machine_option(const struct cli_call *call)
 {
@@ -137,21 +141,26 @@ static char *make_machine(struct new_vm *new_vm, struct ctl_error *ret_error)
 	struct vm_template spec = { .name = new_vm->name, .kvm = import_has_kvm(&new_vm->import) };
 	_cleanup_(freep) char *nvram = NULL, *cdrom = NULL, *drivers = NULL;
 	struct buf xml = { 0 };
-	const char *bus;
+	const char *bus = cli_value(new_vm->import.call, "bus");
 
-	if (!import_word(&new_vm->import, "bus", "sata", "virtio", &bus, ret_error) ||
-	    !import_read_size(&new_vm->import, "cpus", &spec, ret_error) ||
+	if (bus && !text_list_has("sata,scsi,virtio", bus)) {
+		*ret_error = ctl_error_input(EXIT_USAGE, bus, "--bus must be sata, scsi or virtio, "
+					     "not '%s'", bus);
+		return NULL;
+	}
+	if (!import_read_size(&new_vm->import, "cpus", &spec, ret_error) ||
 	    !find_cdrom(new_vm, &cdrom, ret_error) ||
 	    !choose_firmware(new_vm, &nvram, ret_error))
 		return NULL;
 	arguments_warn_vcpus(new_vm->import.nodes, spec.vcpus);
 	spec.nvram = nvram;
 	spec.cdrom = cdrom;
-	spec.virtio = !bus || strcmp(bus, "virtio") == 0;
+	spec.virtio = !bus || strcmp(bus, "sata") != 0;
 	if (windows_is_asked(new_vm->import.call) &&
 	    !windows_suit(&new_vm->import, &spec, &drivers, ret_error))
 		return NULL;
 	new_vm->choice.lacks_virtio = !spec.virtio;
+	new_vm->choice.bus = spec.virtio ? bus : "sata";
 	template_write(&spec, &xml);
 	return buf_steal_str(&xml);
 }
@@ -169,16 +178,32 @@ static void add_disks(struct new_vm *new_vm, struct hardware *hardware)
 		choice_target(hardware, &new_vm->choice, target);
 		new_disks_place(&new_vm->disks, i, target);
 		disk.path = made->path;
-		disk.bus = new_vm->choice.lacks_virtio ? "sata" : NULL;
+		disk.bus = new_vm->choice.bus;
 		disk.is_device = made->is_device;
 		if (!made->is_there)
 			disk.room = made->discards ? HARDWARE_ROOM_THIN : HARDWARE_ROOM_FULL;
 		domain_edit_add_disk(hardware, &disk);
+		domain_bus_connect(hardware, target);
 	}
 }
 
-/* "bridge=br0,vlan=10"; splits the word in place. */
-static bool read_nic(char *word, struct nic_settings *ret, char ret_why[DOMAIN_WHY_SIZE])
+static int read_nic_identity(const char *key, const char *value, struct edit_nic *ret,
+			     char ret_why[DOMAIN_WHY_SIZE])
+{
+	_cleanup_(freep) char *mac = input_normalize(TYPED_MAC, value);
+	bool is_mac = strcmp(key, "mac") == 0;
+
+	*(is_mac ? &ret->mac : &ret->model) = value;
+	if (is_mac ? nic_is_mac(mac ?: value) : text_valid_name(value, WIRE_NAME_MAX))
+		return 0;
+	text_copy(ret_why, DOMAIN_WHY_SIZE, is_mac ? "mac= must look like 52:54:00:12:34:56"
+						   : "model= must be a name like virtio");
+	return -EINVAL;
+}
+
+/* "bridge=br0,vlan=10"; splits the word in place. ret_card gets the model and the address. */
+static bool read_nic(char *word, struct nic_settings *ret, struct edit_nic *ret_card,
+		     char ret_why[DOMAIN_WHY_SIZE])
 {
 	*ret_why = '\0';
 	while (word) {
@@ -186,7 +211,9 @@ static bool read_nic(char *word, struct nic_settings *ret, char ret_why[DOMAIN_W
 		const char *key = strsep(&value, "=");
 
 		if (!value || !*value ||
-		    nic_settings_take(ret, key, value, ret_why, DOMAIN_WHY_SIZE) < 0)
+		    (text_list_has("mac,model", key)
+			     ? read_nic_identity(key, value, ret_card, ret_why)
+			     : nic_settings_take(ret, key, value, ret_why, DOMAIN_WHY_SIZE)) < 0)
 			return false;
 	}
 	return ret->kind || ret->net;
@@ -199,9 +226,11 @@ static bool add_nic(struct import *import, struct hardware *hardware, const char
 	char why[DOMAIN_WHY_SIZE], mac[DOMAIN_MAC_SIZE];
 	struct nic_settings settings = { 0 };
 	bool has_more = strchr(word, ',');
+	_cleanup_(freep) char *typed_mac = NULL;
+	struct edit_nic given = { 0 };
 	const char *model;
 
-	if (!read_nic(copy, &settings, why)) {
+	if (!read_nic(copy, &settings, &given, why)) {
 		*ret_error =
 			ctl_error_input(EXIT_USAGE, "--nic",
 					"--nic must look like bridge=br0 or network=default, not "
@@ -218,9 +247,12 @@ static bool add_nic(struct import *import, struct hardware *hardware, const char
 		return false;
 	if (has_more && !import_ask_vms(import, ret_error))
 		return false;
-	if (has_more)
+	typed_mac = given.mac ? input_normalize(TYPED_MAC, given.mac) : NULL;
+	if (given.mac)
+		text_copy(mac, sizeof(mac), typed_mac ?: given.mac);
+	else if (has_more)
 		identity_new_mac(import->vms, hardware, import->name, mac);
-	model = choice_nic_model(hardware, choice, &settings);
+	model = given.model ?: choice_nic_model(hardware, choice, &settings);
 	nic_settings_default(&settings, hardware, model, windows_is_asked(import->call));
 	domain_edit_add_nic(hardware, &(struct edit_nic){ settings.kind, settings.source, model,
 							  has_more ? mac : NULL, settings.queues });
@@ -238,8 +270,12 @@ static bool add_hardware(struct new_vm *new_vm, struct ctl_error *ret_error)
 	const struct cli_call *call = import->call;
 	char why[DOMAIN_WHY_SIZE];
 	struct buf xml = { 0 };
+	const char *machine;
 
-	if (domain_edit_read(import->xml, strlen(import->xml), &hardware, why, sizeof(why)) < 0) {
+	if (!import_word(import, "machine", "q35", "pc", &machine, ret_error))
+		return false;
+	if (domain_edit_read(import->xml, strlen(import->xml), &hardware, why, sizeof(why)) < 0 ||
+	    (machine && domain_platform_set_machine(hardware, machine, why, sizeof(why)) < 0)) {
 		*ret_error = ctl_error_make(EXIT_FAILED, "invalid", "%s", why);
 		return false;
 	}

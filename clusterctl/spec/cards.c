@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The network cards of a spec. */
-#include <ctype.h>
 #include <string.h>
 
 #include "api/json_field.h"
@@ -94,18 +93,21 @@ static bool card_take_settings(const struct spec_plan *plan, const json_t *entry
 static bool card_choose_mac(struct spec_plan *plan, const char *given, char ret[DOMAIN_MAC_SIZE],
 			    struct ctl_error *ret_error)
 {
-	if (*given && !nic_is_mac(given))
-		return CTL_BLAME(ret_error, "mac", "a MAC address must look like "
-				 "52:54:00:12:34:56, not '%.40s'", given);
 	if (*given) {
-		for (size_t i = 0; i < DOMAIN_MAC_SIZE; i++)
-			ret[i] = (char)tolower((unsigned char)given[i]);
+		text_copy(ret, DOMAIN_MAC_SIZE, given);
 		return true;
 	}
 	if (!import_ask_vms(&plan->import, ret_error))
 		return false;
 	identity_new_mac(plan->import.vms, plan->hardware, plan->import.name, ret);
 	return true;
+}
+
+static bool card_check_model(const char *model, struct ctl_error *ret_error)
+{
+	return text_valid_name(model, WIRE_NAME_MAX) ||
+	       CTL_BLAME(ret_error, "model", "the model of a network card must be a name like "
+			 "virtio, not '%.40s'", model);
 }
 
 static bool card_add(struct spec_plan *plan, const json_t *entry, struct nic_settings *settings,
@@ -117,16 +119,23 @@ static bool card_add(struct spec_plan *plan, const json_t *entry, struct nic_set
 	if (!*model)
 		model = choice_nic_model(plan->hardware, &(struct choice){ plan->lacks_virtio },
 					 settings);
-	if (!text_valid_name(model, WIRE_NAME_MAX))
-		return CTL_BLAME(ret_error, "model",
-				 "the model of a network card must be a name like virtio, not "
-				 "'%.40s'",
-				 model);
-	if (!card_choose_mac(plan, field_text(entry, "mac"), ret_mac, ret_error))
+	if (!card_check_model(model, ret_error) ||
+	    !card_choose_mac(plan, field_text(entry, "mac"), ret_mac, ret_error))
 		return false;
 	nic_settings_default(settings, plan->hardware, model, field_is(os, "os", "windows"));
 	domain_edit_add_nic(plan->hardware,
 			    &(struct edit_nic){ settings->kind, settings->source, model, ret_mac });
+	return true;
+}
+
+static bool card_edit_model(struct spec_plan *plan, const char *mac, const char *model,
+			    struct ctl_error *ret_error)
+{
+	if (!card_check_model(model, ret_error))
+		return false;
+	domain_nic_set_model(plan->hardware, mac, model);
+	ctl_warn("%s has no network on the card %s unless its guest has a driver for %s",
+		 plan->import.name, mac, model);
 	return true;
 }
 
@@ -137,9 +146,9 @@ static bool card_edit(struct spec_plan *plan, const json_t *entry, const json_t 
 	struct nic_settings settings = { 0 };
 
 	text_copy(mac, sizeof(mac), field_text(present, "mac"));
-	if (present && spec_wanted(entry, present, "model"))
-		return CTL_BLAME(ret_error, "model", "the model of the network card %s cannot "
-				 "change: replace the card by one with another mac", mac);
+	if (present && spec_wanted(entry, present, "model") &&
+	    !card_edit_model(plan, mac, field_text(entry, "model"), ret_error))
+		return false;
 	if (!card_take_settings(plan, entry, present, &settings, ret_error) ||
 	    (!present && !card_add(plan, entry, &settings, mac, ret_error)))
 		return false;
@@ -147,12 +156,63 @@ static bool card_edit(struct spec_plan *plan, const json_t *entry, const json_t 
 	       CTL_REFUSE(ret_error, "invalid", "%s", why);
 }
 
+/*
+ * An entry with former_mac stands for that card, unless a card has the new address already: the
+ * spec has been applied before then. The entry's two addresses change places until the edit's end.
+ */
+static bool card_find_former(const struct spec_plan *plan, json_t *entry,
+			     struct ctl_error *ret_error)
+{
+	const json_t *cards = json_object_get(plan->before, "nics");
+	json_auto_t *mac = json_incref(json_object_get(entry, "mac"));
+	const char *former = field_text(entry, "former_mac");
+	const json_t *card = *former ? vm_spec_device(cards, "mac", former) : NULL;
+	const json_t *holder = vm_spec_device(cards, "mac", field_text(entry, "mac"));
+
+	if (*former && !*field_text(entry, "mac"))
+		return CTL_BLAME(ret_error, "mac",
+				 "a card with former_mac needs its new address in mac");
+	if (card && holder && card != holder)
+		return CTL_BLAME(ret_error, "mac", "another card of %s has the address %s: choose "
+				 "another one", plan->import.name, field_text(entry, "mac"));
+	if (!*former || holder) {
+		json_object_del(entry, "former_mac");
+		return true;
+	}
+	if (!card)
+		return CTL_BLAME(ret_error, "former_mac", "%s has no network card %s: see "
+				 "clusterctl vm nic list %s", plan->import.name, former,
+				 plan->import.name);
+	json_object_set(entry, "mac", json_object_get(entry, "former_mac"));
+	json_object_set(entry, "former_mac", mac);
+	return true;
+}
+
+static bool card_edit_mac(struct spec_plan *plan, const json_t *entry, struct ctl_error *ret_error)
+{
+	const char *old = field_text(entry, "mac"), *mac = field_text(entry, "former_mac");
+
+	if (!*mac)
+		return true;
+	if (domain_edit_find(plan->hardware, NIC, mac, NULL))
+		return CTL_BLAME(ret_error, "mac", "spec.nics has the mac %s twice", mac);
+	domain_nic_set_mac(plan->hardware, old, mac);
+	ctl_warn("the guest of %s sees a new card in place of %s, and may lose network settings "
+		 "that are tied to that address", plan->import.name, old);
+	return true;
+}
+
 bool spec_cards_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 {
-	json_auto_t *matches = spec_match(plan, "nics", "mac", ret_error);
 	const json_t *entries = json_object_get(plan->given, "nics"), *present;
+	json_auto_t *matches = NULL;
+	json_t *entry;
 	size_t i;
 
+	json_array_foreach(entries, i, entry)
+		if (!card_find_former(plan, entry, ret_error))
+			return spec_blame_entry(ret_error, "nics", i);
+	matches = spec_match(plan, "nics", "mac", ret_error);
 	if (!matches || !entries)
 		return matches;
 	json_array_foreach(matches, i, present)
@@ -162,5 +222,8 @@ bool spec_cards_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 	json_array_foreach(json_object_get(plan->before, "nics"), i, present)
 		if (!vm_spec_device(matches, "mac", field_text(present, "mac")))
 			domain_edit_remove(plan->hardware, NIC, field_text(present, "mac"));
+	json_array_foreach(entries, i, entry)
+		if (!card_edit_mac(plan, entry, ret_error))
+			return spec_blame_entry(ret_error, "nics", i);
 	return true;
 }

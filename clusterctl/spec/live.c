@@ -9,12 +9,19 @@
 #include "base/text.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/spec/plan.h"
+#include "domain/device/bus.h"
 #include "domain/device/platform.h"
+#include "domain/device/ports.h"
+
+#define DISK WIRE__DOM_CHANGE__KIND__DISK
+#define NIC WIRE__DOM_CHANGE__KIND__NIC
 
 struct live {
 	struct spec_plan *plan;
 	const json_t *running;		/* the hardware of the guest */
-	bool loses_vcpus;
+	struct hardware *old;		/* the definition before the change */
+	Wire__GuestPorts ports;		/* those that the steps so far leave */
+	bool counts_ports, loses_vcpus;
 };
 
 /* Adds a key to the step for a device, which it begins if need be. Returns true. */
@@ -48,13 +55,19 @@ static bool live_size(struct live *live, const char *key, const char *field, con
 	return wanted == now || live_step(live, "size", "", key);
 }
 
-static bool bus_has_hotplug(const char *xml, const char *target)
+/* Adds the step for a device that comes or goes, if the guest has a port for it. */
+static bool live_plug(struct live *live, hardware_kind kind, const char *device, bool comes)
 {
-	_cleanup_(domain_edit_freep) struct hardware *hardware = NULL;
-	char why[DOMAIN_WHY_SIZE];
+	const struct spec_plan *plan = live->plan;
 
-	return domain_edit_read(xml, strlen(xml), &hardware, why, sizeof(why)) == 0 &&
-	       text_list_has("virtio,scsi", domain_platform_bus(hardware, target));
+	if (!comes)
+		domain_ports_release(&live->ports, live->old, kind, device);
+	if (!comes || !live->counts_ports ||
+	    domain_ports_take(&live->ports, plan->hardware, kind, device))
+		return live_step(live, kind == DISK ? "disk" : "nic", device, NULL);
+	ctl_warn("%s has no free PCIe port for %s %s, and gets more ports only at its next start",
+		 plan->import.name, kind == DISK ? "disk" : "the card", device);
+	return false;
 }
 
 /* After an edit that waits, the guest may have another disk under that target, or none. */
@@ -63,15 +76,19 @@ static bool live_disk(struct live *live, const char *target, const char *key)
 	const struct spec_plan *plan = live->plan;
 	const json_t *old = spec_essence_disk(plan->old_essence, target);
 	const json_t *running = spec_essence_disk(live->running, target);
-	const char *xml = old ? field_text(plan->record, "xml") : plan->import.xml;
+	const char *bus = domain_platform_bus(old ? live->old : plan->hardware, target);
 
 	if (key && strcmp(key, "size_mib") == 0)
 		return true;
+	if (key && strcmp(key, "bus") == 0) {
+		live->plan->leaves_behind = true;
+		return false;
+	}
 	if (old && !field_is(running, "source", field_text(old, "source")))
 		return !running && !key;
 	if (key)
 		return live_step(live, "disk-set", target, strcmp(key, "iops") ? "rate" : key);
-	return bus_has_hotplug(xml, target) && live_step(live, "disk", target, NULL);
+	return domain_bus_has_hotplug(bus) && live_plug(live, DISK, target, !old);
 }
 
 static bool live_card(struct live *live, const char *mac, const char *key)
@@ -80,8 +97,8 @@ static bool live_card(struct live *live, const char *mac, const char *key)
 	bool stays = vm_spec_device(json_object_get(live->plan->after, "nics"), "mac", mac);
 
 	if (!key)
-		return runs == stays ? !runs : live_step(live, "nic", mac, NULL);
-	return runs && !text_list_has("queues,mtu", key) &&
+		return runs == stays ? !runs : live_plug(live, NIC, mac, stays);
+	return runs && !text_list_has("model,queues,mtu", key) &&
 	       live_step(live, "nic-set", mac, strcmp(key, "rate_kbit") ? key : "rate");
 }
 
@@ -111,7 +128,7 @@ static bool live_takes(struct live *live, const char *path)
 	if (strcmp(field, "cd") == 0)
 		return live_cd(live);
 	live->plan->leaves_behind |= text_list_has("cpu,boot", field);
-	return !text_list_has("cpu,tpm,host_devices,boot,cloud_init", field);
+	return !text_list_has("cpu,machine,firmware,tpm,host_devices,boot,cloud_init", field);
 }
 
 /* The running guest may hold the last copy of a file that was deleted. */
@@ -162,6 +179,17 @@ static void live_decide_failed(struct spec_plan *plan)
 			 plan->import.name);
 }
 
+static void live_read_ports(struct live *live)
+{
+	const json_t *needs = json_object_get(live->plan->record, "needs");
+	const json_t *ports = json_object_get(needs, "ports");
+
+	live->counts_ports = json_is_object(ports);
+	live->ports.free = (uint32_t)field_number(ports, "free");
+	live->ports.has_scsi = field_true(ports, "has_scsi");
+	live->ports.has_bridge = field_true(ports, "has_bridge");
+}
+
 bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 {
 	const json_t *record = plan->record, *running = json_object_get(record, "live");
@@ -170,9 +198,16 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 		       !field_is(plan->after, "power", "stopped");
 	bool waits = runs_on &&
 		     (field_true(record, "pending_restart") || field_true(record, "behind"));
+	_cleanup_(domain_edit_freep) struct hardware *old = NULL;
+	const char *xml = field_text(record, "xml");
+	char why[DOMAIN_WHY_SIZE];
 	json_t *change;
 	size_t i;
 
+	if (runs_on && domain_edit_read(xml, strlen(xml), &old, why, sizeof(why)) < 0)
+		return CTL_REFUSE(ret_error, "invalid", "%s", why);
+	live.old = old;
+	live_read_ports(&live);
 	json_array_foreach(plan->changes, i, change) {
 		bool is_now = !runs_on || live_takes(&live, field_text(change, "field"));
 
@@ -185,6 +220,11 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 	if (live.loses_vcpus && !plan->restarts)
 		return CTL_REFUSE(ret_error, "wrong-state", "a running guest does not give back "
 				  "vCPUs: allow a restart, or change vcpus_max as well");
+	/* Until then, snapshots and backups would look for the variables of the wrong firmware. */
+	if (runs_on && !plan->restarts && spec_wanted(plan->after, plan->before, "firmware"))
+		return CTL_REFUSE(ret_error, "wrong-state", "another firmware cannot wait for the "
+				  "next start of %s: allow a restart, or stop the VM first",
+				  plan->import.name);
 	if (!field_true(plan->after, "managed") &&
 	    (plan->restarts || json_array_size(plan->steps) || json_object_size(plan->growths)))
 		return CTL_REFUSE(ret_error, "wrong-state",

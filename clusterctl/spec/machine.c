@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The machine of a spec: its size, firmware, TPM, host devices, CD and boot order. */
+/* The machine of a spec: its type, size, firmware, TPM, host devices, CD and boot order. */
 #include <string.h>
 
 #include "api/json_field.h"
 #include "api/vm_spec.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/client/volume.h"
 #include "clusterctl/import/windows.h"
 #include "clusterctl/spec/plan.h"
 #include "clusterctl/vm/cd_image.h"
@@ -13,9 +15,20 @@
 #include "domain/device/medium.h"
 #include "domain/device/passthrough.h"
 #include "domain/device/platform.h"
+#include "domain/metadata.h"
 #include "domain/template.h"
 
 /* ---------------------------------------------------------------- a new machine */
+
+static bool machine_refuse_uefi(const struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	return CTL_BLAME(ret_error, "spec.firmware", "%s, or set firmware to bios",
+			 import_has_uefi(&plan->import)
+				 ? "UEFI keeps its variables in a file: add a volume that can "
+				   "hold files"
+				 : "not every node has UEFI firmware: install the package ovmf "
+				   "and restart libvirtd");
+}
 
 /* Returns the file for the variables of UEFI, or NULL for BIOS. */
 static bool machine_choose_firmware(const struct spec_plan *plan, char **ret,
@@ -30,11 +43,7 @@ static bool machine_choose_firmware(const struct spec_plan *plan, char **ret,
 	if (*ret || !(json_object_get(plan->given, "firmware") ||
 		      field_is(plan->given, "os", "windows")))
 		return true;
-	return CTL_BLAME(ret_error, "spec.firmware", "%s, or set firmware to bios",
-			 has_uefi ? "UEFI keeps its variables in a file: add a volume that can "
-				    "hold files"
-				  : "not every node has UEFI firmware: install the package ovmf "
-				    "and restart libvirtd");
+	return machine_refuse_uefi(plan, ret_error);
 }
 
 char *spec_machine_make(struct spec_plan *plan, struct ctl_error *ret_error)
@@ -60,6 +69,87 @@ char *spec_machine_make(struct spec_plan *plan, struct ctl_error *ret_error)
 	plan->lacks_virtio = !machine.virtio;
 	template_write(&machine, &xml);
 	return buf_steal_str(&xml);
+}
+
+/* ---------------------------------------------------------------- type and firmware */
+
+static bool machine_has_guest(const struct spec_plan *plan)
+{
+	return plan->record || plan->clone;
+}
+
+static bool machine_edit_type(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	const char *machine = field_text(plan->given, "machine");
+	char why[DOMAIN_WHY_SIZE];
+
+	if (!spec_wanted(plan->given, plan->before, "machine"))
+		return true;
+	if (!text_list_has("q35,pc", machine))
+		return CTL_BLAME(ret_error, "spec.machine", "the machine type must be q35, or pc "
+				 "for i440FX, not '%.40s'; for a fixed version, use clusterctl vm "
+				 "edit", machine);
+	if (domain_platform_set_machine(plan->hardware, machine, why, sizeof(why)) < 0)
+		return CTL_BLAME(ret_error, "spec.machine", "%s", why);
+	if (machine_has_guest(plan))
+		ctl_warn("%s may not boot, or may lose its network: on the machine type %s, its "
+			 "guest finds its disks and network cards at other addresses, and may give "
+			 "them other names", plan->import.name, machine);
+	return true;
+}
+
+/* The cluster puts the variables beside such a disk, where an earlier UEFI has left its own. */
+static bool machine_has_file_on_volume(const struct spec_plan *plan)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(plan->old_essence, "disks"), i, disk)
+		if (field_is(disk, "kind", "file") && !field_true(disk, "readonly") &&
+		    !field_true(disk, "cdrom") &&
+		    volume_of_file(plan->import.volumes, field_text(disk, "source")))
+			return true;
+	return false;
+}
+
+static bool machine_give_uefi(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *variables = NULL;
+	bool has_place = machine_has_file_on_volume(plan);
+
+	if (!has_place)
+		variables = new_disks_free_place(&(struct new_disks){ .vm = plan->import.name },
+						 plan->import.volumes, "nvram", "raw");
+	if (!import_has_uefi(&plan->import) || !(has_place || variables))
+		return machine_refuse_uefi(plan, ret_error);
+	domain_platform_set_uefi(plan->hardware, variables);
+	return true;
+}
+
+static void machine_give_bios(struct spec_plan *plan)
+{
+	const char *xml = field_text(plan->record, "xml");
+	_cleanup_(freep) char *variables = domain_variables_path(xml, strlen(xml));
+
+	domain_platform_set_bios(plan->hardware);
+	if (variables)
+		ctl_say("the file with the UEFI variables is kept: %s", variables);
+}
+
+bool spec_machine_edit_board(struct spec_plan *plan, struct ctl_error *ret_error)
+{
+	bool is_uefi = field_is(plan->given, "firmware", "uefi");
+	bool changes = spec_wanted(plan->given, plan->before, "firmware");
+
+	if (changes && is_uefi && !machine_give_uefi(plan, ret_error))
+		return false;
+	if (changes && !is_uefi)
+		machine_give_bios(plan);
+	if (changes)
+		ctl_warn("%s will not boot unless its disk has a boot loader for %s: a guest that "
+			 "was installed for %s must be converted first", plan->import.name,
+			 is_uefi ? "UEFI" : "BIOS", is_uefi ? "BIOS" : "UEFI");
+	return machine_edit_type(plan, ret_error);
 }
 
 /* ---------------------------------------------------------------- memory and vCPUs */
@@ -120,7 +210,7 @@ static bool machine_find_cd(const struct spec_plan *plan, char **ret, struct ctl
 static bool machine_edit_cd(struct spec_plan *plan, struct ctl_error *ret_error)
 {
 	const char *target = field_text(spec_essence_drive(plan->old_essence), "target");
-	bool is_empty_machine = !plan->record && !plan->clone;
+	bool is_empty_machine = !machine_has_guest(plan);
 	_cleanup_(freep) char *path = NULL;
 	char added[HARDWARE_TARGET_SIZE];
 
@@ -185,11 +275,6 @@ bool spec_machine_edit(struct spec_plan *plan, struct ctl_error *ret_error)
 {
 	const json_t *tpm = spec_wanted(plan->given, plan->before, "tpm");
 
-	if (spec_wanted(plan->given, plan->before, "firmware"))
-		return CTL_BLAME(ret_error, "spec.firmware",
-				 "the firmware of %s must stay %s, because its guest would not "
-				 "boot with the other one",
-				 plan->import.name, field_text(plan->before, "firmware"));
 	if (json_is_true(tpm) && !subprocess_is_there("swtpm"))
 		return CTL_REFUSE(ret_error, "not-ready",
 				  "the TPM emulator is not installed on this node: run apt install "

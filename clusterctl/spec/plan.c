@@ -14,7 +14,7 @@
 
 void spec_plan_free(struct spec_plan *plan)
 {
-	json_t *const owned[] = { plan->record, plan->source.files, plan->inherited,
+	json_t *const owned[] = { plan->given, plan->record, plan->source.files, plan->inherited,
 				  plan->old_essence, plan->essence, plan->before, plan->after,
 				  plan->growths, plan->detached, plan->changes, plan->steps };
 
@@ -69,7 +69,8 @@ json_t *spec_match(const struct spec_plan *plan, const char *list, const char *k
 	json_array_foreach(entries, i, item) {
 		const char *name = field_text(item, key);
 		json_t *device = *name ? vm_spec_device(present, key, name)
-				       : json_array_get(unnamed, taken++);
+				 : *field_text(item, "file") ? NULL
+							     : json_array_get(unnamed, taken++);
 
 		if (*name && vm_spec_device(entries, key, name) != item) {
 			*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
@@ -80,6 +81,9 @@ json_t *spec_match(const struct spec_plan *plan, const char *list, const char *k
 	}
 	/* By position, deleting the first entry of a list would remove the last device. */
 	if (!taken || taken >= json_array_size(unnamed))
+		return json_incref(matches);
+	/* Nobody can know the addresses of a clone's cards, so it keeps the first ones. */
+	if (plan->clone && strcmp(list, "nics") == 0)
 		return json_incref(matches);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",
 				    "spec.%s leaves out a device of %s, but it is unclear which "
@@ -267,9 +271,9 @@ static bool plan_check_stale(const struct spec_plan *plan, struct ctl_error *ret
 									     : "detach",
 				  buf_str(&lost), name);
 	for (size_t i = 0; i < plan->disks.n; i++)
-		if (!*field_text(plan->new_entries[i], "image"))
+		if (!*field_text(plan->new_entries[i], "image") && !plan->disks.disks[i].is_there)
 			ctl_warn("%s is a new, empty disk; to give %s a detached disk "
-				 "back, use clusterctl vm disk add instead",
+				 "back, name it in the field file",
 				 plan->disks.disks[i].path, name);
 	ctl_warn("the document's etag is not the current one of %s, so it may undo later "
 		 "changes%s%s", name, lost.len ? "; it detaches " : "", buf_str(&lost));
@@ -292,13 +296,15 @@ bool spec_plan_make(struct spec_plan *plan, struct ctl *ctl, const char *name,
 	}
 	import->name = plan->disks.vm = plan->record ? field_text(plan->record, "name") : name;
 	import->done = "written";
-	plan->given = json_object_get(document, "spec");
+	plan->given = json_deep_copy(json_object_get(document, "spec"));
 	plan->etag = json_is_null(etag) ? NULL : etag;
 	plan->source = (struct spec_source){ NULL, import->volumes, import->nodes, json_object() };
 	plan->growths = json_object();
 	plan->detached = json_object();
 	plan->steps = json_array();
-	if (!(plan->record ? plan_begin_present : plan_begin_new)(plan, ret_error) ||
+	if (!spec_spelling_mend(plan->given, ret_error) ||
+	    !(plan->record ? plan_begin_present : plan_begin_new)(plan, ret_error) ||
+	    !spec_machine_edit_board(plan, ret_error) ||
 	    !spec_machine_edit_size(plan, ret_error) || !spec_disks_edit(plan, ret_error) ||
 	    !spec_cards_edit(plan, ret_error) || !spec_machine_edit(plan, ret_error) ||
 	    !spec_seed_edit(plan, ret_error) || !plan_write_definition(plan, ret_error))

@@ -17,7 +17,7 @@
 
 struct spec_plan {
 	struct import import;		/* the cluster, the name, the new definition and its seed */
-	const json_t *given;		/* the partial spec, after vm_spec_check() */
+	json_t *given;			/* the partial spec, after vm_spec_check() */
 	const json_t *etag;		/* of the document; NULL: it has none */
 	bool is_stale;			/* that is not the present one of the VM */
 	json_t *record;			/* NULL: the VM is new */
@@ -57,6 +57,9 @@ json_t *spec_plan_run(struct spec_plan *plan, struct ctl_error *ret_error);
 
 /* ---- for the files of this folder ---- */
 
+/* Rewrites the values of a checked spec that people also type in other ways. */
+bool spec_spelling_mend(json_t *given, struct ctl_error *ret_error);
+
 /* Returns the given value of a field if it differs from the present one, and else NULL. */
 const json_t *spec_wanted(const json_t *given, const json_t *present, const char *name);
 
@@ -80,6 +83,8 @@ bool spec_cards_edit(struct spec_plan *plan, struct ctl_error *ret_error);
 
 /* Returns the definition of a new VM without disks and cards; NULL with an error. */
 char *spec_machine_make(struct spec_plan *plan, struct ctl_error *ret_error);
+/* Changes the machine type and the firmware. The buses of disks depend on the first. */
+bool spec_machine_edit_board(struct spec_plan *plan, struct ctl_error *ret_error);
 bool spec_machine_edit_size(struct spec_plan *plan, struct ctl_error *ret_error);
 /* Edits the TPM, the host devices, the CD and the boot order, which may name the new devices. */
 bool spec_machine_edit(struct spec_plan *plan, struct ctl_error *ret_error);

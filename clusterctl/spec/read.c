@@ -22,6 +22,7 @@
 #include "domain/device/passthrough.h"
 #include "domain/device/platform.h"
 #include "domain/hardware.h"
+#include "domain/hardware_read.h"
 #include "wire/json.h"
 #include "wire/message.h"
 
@@ -157,12 +158,15 @@ static json_t *outline(const struct spec_source *source, const json_t *essence)
 	_cleanup_(freep) char *cd =
 		volume_file_word(source->volumes,
 				 field_text(spec_essence_drive(essence), "source"));
+	char family[COLLECT_FAMILY_SIZE];
 	json_t *spec = json_object(), *disks = json_array(), *cards = json_array();
 	const json_t *device;
 	size_t i;
 
 	outline_amount(spec, essence, "memory_mib", "memory_now_mib", "memory_max_mib");
 	outline_amount(spec, essence, "vcpus", "vcpus_now", "vcpus_max");
+	json_object_set_new(spec, "machine", json_string(hardware_read_machine_family(
+						     field_text(essence, "machine"), family)));
 	json_array_foreach(json_object_get(essence, "disks"), i, device)
 		if (disk_use(device) == USE_DISK)
 			json_array_append_new(disks, outline_disk(source, device));
@@ -214,6 +218,8 @@ static void detail_disk(const struct spec_source *source, const struct hardware 
 		json_object_set_new(source->files, path, measure_disk(source, disk));
 	bytes = (uint64_t)field_number(source->files, path);
 	domain_disk_limits_read(hardware, field_text(disk, "target"), &limits);
+	json_object_set_new(spec, "bus", json_string(domain_platform_bus(
+						 hardware, field_text(disk, "target"))));
 	json_object_set_new(spec, "size_mib", number_or_null((bytes + (1 << 20) - 1) >> 20));
 	json_object_set_new(spec, "rate_kib_s", number_or_null(limits.bytes_s / 1024));
 	json_object_set_new(spec, "iops", number_or_null(limits.iops));
@@ -303,7 +309,8 @@ static json_t *status_pending(const struct spec_source *source)
 	if (has_edit && !json_array_size(changes))
 		other = field_text(record, "pending");
 	else if (field_true(record, "behind"))
-		other = "the boot order, the CPU model, or a value that the guest did not take";
+		other = "the boot order, the CPU model, the bus of a disk, or a value that the "
+			"guest did not take";
 	if (other)
 		json_array_append_new(changes, json_pack("{s:s,s:n,s:s}", "field", "definition",
 							 "from", "to", other));

@@ -93,7 +93,7 @@ static void request_drop_unmade(const struct spec_plan *plan, json_t *request)
 						    "source", plan->disks.disks[i].path);
 		const char *target = field_text(disk, "target");
 
-		if (!plan->disks.disks[i].is_device)
+		if (!plan->disks.disks[i].is_device || plan->disks.disks[i].is_there)
 			continue;
 		domain_edit_remove(hardware, WIRE__DOM_CHANGE__KIND__DISK, target);
 		request_drop_steps(request, target);
@@ -159,11 +159,11 @@ static bool run_fill_disks(struct spec_plan *plan, struct ctl_error *ret_error)
 		const struct new_disk *disk = &plan->disks.disks[i];
 		const struct import_copy copy = { plan->images[i], disk->format, .file = disk->file,
 						  .is_device = true };
-		_cleanup_(freep) char *directory =
-			mem_strndup(disk->path, strlen(disk->path) - strlen(disk->file) - 1);
+		_cleanup_(freep) char *directory = NULL;
 
 		if (!copy.image.path)
 			continue;
+		directory = mem_strndup(disk->path, strlen(disk->path) - strlen(disk->file) - 1);
 		job_begin(plan->import.ctl, plan->import.name);
 		subprocess_hold_signals();
 		is_filled = import_convert_image(&plan->import, &copy, directory, ret_error);
@@ -244,8 +244,8 @@ static void run_settle_detached(const struct spec_run *run)
 		const char *path = json_string_value(item);
 
 		if (!run_deletes(run))
-			ctl_warn("the file of a detached disk is kept: %s; a spec does not "
-				 "attach it again, but clusterctl vm disk add does", path);
+			ctl_warn("the file of a detached disk is kept: %s; the field file "
+				 "of a disk attaches it again", path);
 		else if (!run_owns_file(run, path))
 			ctl_warn("%s is kept, because it is not in a directory of %s", path,
 				 run->name);

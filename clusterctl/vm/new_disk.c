@@ -76,8 +76,8 @@ bool new_disk_is_asked(const char *word)
 	       strspn(colon + 1, digits) == strcspn(colon + 1, ",");
 }
 
-static bool find_volume(const json_t *volumes, const char *name, const json_t **ret,
-			struct ctl_error *ret_error)
+bool new_disk_find_volume(const json_t *volumes, const char *name, const json_t **ret,
+			  struct ctl_error *ret_error)
 {
 	_cleanup_(buf_free) struct buf names = { 0 };
 	const json_t *volume;
@@ -116,7 +116,7 @@ char *new_disk_resolve(const json_t *volumes, const char *word, struct ctl_error
 					word);
 		return NULL;
 	}
-	if (!find_volume(volumes, name, &volume, ret_error))
+	if (!new_disk_find_volume(volumes, name, &volume, ret_error))
 		return NULL;
 	return mem_printf("%s/%s", field_text(volume, "target"), colon + 1);
 }
@@ -208,7 +208,7 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 	rest += size_length(rest);
 	rest = *rest ? rest + 1 : NULL;
 	if (!read_bytes(size, &disk, ret_error) ||
-	    !find_volume(volumes, copy, &disk.volume, ret_error))
+	    !new_disk_find_volume(volumes, copy, &disk.volume, ret_error))
 		return false;
 	disk.format = new_disk_format(disk.volume);
 	while ((part = strsep(&rest, ",")) != NULL)
@@ -428,8 +428,8 @@ static bool disks_check_room(const struct new_disks *disks, const json_t *volume
 	if (now > free_bytes) {
 		*ret_error =
 			ctl_error_make(EXIT_FAILED, "no-capacity",
-				       "volume %s has %s free, but %s is needed: free up space, or "
-				       "choose another volume",
+				       "volume %s has %s free, but %s is needed: free up space, "
+				       "choose another volume, or make the disk thin",
 				       name, there, text_format_bytes(wanted, now));
 		return false;
 	}

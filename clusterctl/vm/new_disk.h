@@ -45,6 +45,10 @@ const char *new_disk_format(const json_t *volume);
 /* Whether a word is VOLUME:SIZE, or is meant to be, and not VOLUME:FILE or a path. */
 bool new_disk_is_asked(const char *word);
 
+/* False with an error: there is no volume of that name, or it takes no disks. */
+bool new_disk_find_volume(const json_t *volumes, const char *name, const json_t **ret,
+			  struct ctl_error *ret_error);
+
 /* VOLUME:FILE as a path; the caller frees it. NULL with an error: there is no such volume. */
 char *new_disk_resolve(const json_t *volumes, const char *word, struct ctl_error *ret_error);
 

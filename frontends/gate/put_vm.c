@@ -207,6 +207,9 @@ static int prepare_settings(struct call *call, const json_t *described)
 		else if (strcmp(key, "boot") == 0)
 			call_fail(call, "invalid", "'set' cannot change the boot order: set it in "
 				  "the definition, or in %s/spec", call->path);
+		else if (text_list_has("machine,firmware,bus,nic_model", key))
+			call_fail(call, "invalid", "'set.%s' is hardware: change it in the "
+				  "definition, or in %s/spec", key, call->path);
 		else
 			json_object_set_new(set, key, json_string(text));
 	}

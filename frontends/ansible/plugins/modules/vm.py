@@ -59,7 +59,7 @@ EXAMPLES = """
     name: web1
     spec:
       memory_mib: 4096
-      disks: [{target: vda, volume: data1, size_mib: 20480}]
+      disks: [{target: vda, volume: data1, size_mib: 20480, thin: true}]
       nics: [{net: dmz}, {bridge: br0, vlan: 10}]
       tags: [web]
     state: running
@@ -241,6 +241,8 @@ def follow_options(task: Task, vm: Record | None) -> None:
 def work(task: Task) -> Record:
     if {"memory", "vcpus"} & set(task.params["settings"]):
         raise Refusal("invalid", "memory and vcpus are not allowed in settings: use the options memory_mib and vcpus")
+    if {"machine", "firmware", "bus", "nic_model"} & set(task.params["settings"]):
+        raise Refusal("invalid", "machine, firmware, bus and nic_model are not allowed in settings: use the option spec")
     vm = task.cluster.vm(one_vm(task.name))
     if task.params["state"] == "absent":
         if vm:

@@ -257,7 +257,7 @@ export interface SitesOfAVm {
 export interface DiskMove {
   target: string; state: "copying" | "moved"; from: string; to: string; format: string; rate: number; stalled: boolean; }
 export interface Needs {
-  cpu_vendor: string; cpu_model: string; cpu_features: string; machine: string; }
+  cpu_vendor: string; cpu_model: string; cpu_features: string; machine: string; ports: Ports | null; }
 export interface Holder {
   node: number; incarnation: number; }
 export interface Relieved {
@@ -316,7 +316,7 @@ export interface StoredDisk {
   target: string; format: string; bytes: number; }
 export interface VmSpec {
   power?: "running" | "stopped" | "paused"; memory_mib?: number; memory_max_mib?: number | null; vcpus?: number;
-  vcpus_max?: number | null; cpu?: string; os?: "other" | "windows"; firmware?: "uefi" | "bios"; tpm?: boolean;
+  vcpus_max?: number | null; cpu?: string; os?: "other" | "windows"; machine?: string; firmware?: "uefi" | "bios"; tpm?: boolean;
   disks?: VmSpecDisk[]; nics?: VmSpecNic[]; host_devices?: string[]; cd?: string | null; boot?: string[];
   cloud_init?: VmSpecCloudInit | null; tags?: string[]; notes?: string; priority?: "high" | "medium" | "low"; ha?: boolean;
   managed?: boolean; template?: boolean; balance?: boolean; drain?: "live" | "quick" | "stop" | "leave";
@@ -383,12 +383,14 @@ export interface Replica {
   peer: string; vault: boolean; every_s: number; keep: number; volume: string; bridges: string; paused: boolean; pending: boolean;
   sent: RestorePoint | null; sent_ms: number; late: boolean; failures: number; problem: string; done: number; total: number;
   there: "none" | "away" | "off" | "runs" | "unknown"; there_term: number; }
+export interface Ports {
+  free: number; has_scsi: boolean; has_bridge: boolean; }
 export interface VmSpecDisk {
-  target?: string; volume?: string | null; size_mib?: number | null; format?: string; readonly?: boolean;
-  rate_kib_s?: number | null; iops?: number | null; image?: string | null; }
+  target?: string; bus?: string; volume?: string | null; size_mib?: number | null; format?: string; readonly?: boolean;
+  rate_kib_s?: number | null; iops?: number | null; image?: string | null; thin?: boolean; file?: string | null; }
 export interface VmSpecNic {
   mac?: string; model?: string; net?: string | null; bridge?: string | null; network?: string | null; vlan?: number | null;
-  link?: boolean; rate_kbit?: number | null; queues?: number; mtu?: number | null; }
+  link?: boolean; rate_kbit?: number | null; queues?: number; mtu?: number | null; former_mac?: string | null; }
 export interface VmSpecCloudInit {
   user?: string | null; ssh_keys?: string[]; hostname?: string | null; ip?: string | null; gateway?: string | null;
   dns?: string[]; search?: string[]; user_data?: string | null; network_config?: string | null; }

@@ -66,7 +66,7 @@ changes_nothing 3 'no VM nobody' "$more"', "rules": {"after": ["nobody"]}'
 changes_nothing 1 'spec.ha must be true or false' '"ha": "yes"'
 changes_nothing 1 'cannot shrink' '"disks": [{"size_mib": 2}, {}]'
 changes_nothing 1 'unclear which one' '"disks": [{"size_mib": 8}]' --delete-disks
-changes_nothing 1 'must stay bios' '"firmware": "uefi"'
+changes_nothing 1 'q35 machine has no IDE' '"disks": [{"bus": "ide"}, {}]'
 changes_nothing 1 'give it again' '"cloud_init": {"hostname": "other"}'
 changes_nothing 1 'already exists' "$more" --create-only
 old=$(etag)

@@ -73,7 +73,7 @@ static void test_offers(void)
 		{ "vm|snapshot|add|web1|", "" },
 		{ "vm|stop|t", "tag=" },
 		{ "vm|list|state=s", "state=stopped state=saved" },
-		{ "vm|set|web1|m", "memory= managed= max_cpu_wait= max_memory_wait= "
+		{ "vm|set|web1|m", "memory= machine= managed= max_cpu_wait= max_memory_wait= "
 				   "migration_timeout= max_slowdown= max_slowdown_time=" },
 		{ "vm|add|f|--set|me", "" },
 		{ "vm|nic|add|web1|", "bridge= net= network= vlan= link= rate= queues= mtu=" },
