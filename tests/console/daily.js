@@ -285,6 +285,37 @@ await steps({
     assert.match(vm("fresh").xml, /edited/);
   },
 
+  async "a thin disk, an existing one, a bus, a card's model and address, the machine type and the firmware"() {
+    await ui.go("vms");
+    await ui.button("New VM").click();
+    await ui.fill({ "Name": "board", "Memory": "0.125", "Size": "4096", "Thin": true, "Network": "br0", "Start it now": false });
+    await ui.button("Backups, tags, rules and firmware").click();
+    await ui.fill({ "Firmware": "bios", "Machine type": "pc" });
+    await ui.confirm("Create VM");
+    assert.equal(vm("board").essence.machine, "pc");
+    ctl("vm", "disk", "add", "board", "shared:board/old.raw", "--size", "16M");
+    ctl("vm", "disk", "remove", "board", "vdb", "--yes");
+    await ui.go("vms/board/hardware");
+    await ui.button("Edit hardware").click();
+    await ui.button("Add existing disk").click();
+    await ui.fill({ File: "shared:board/old.raw" }, ui.device("Disk vdb"));
+    await ui.button("More options of Disk vda").click();
+    await ui.fill({ Bus: "sata" }, ui.device("Disk vda"));
+    await ui.button("More options of Card 1").click();
+    await ui.fill({ "Model": "e1000", "MAC address": "52-54-00-AB-CD-EF" }, ui.device("Card 1"));
+    await ui.button("CPU model, firmware and room to grow").click();
+    await ui.fill({ "Machine type": "q35", "Firmware": "uefi" });
+    await ui.sees("will not boot unless its disk has a boot loader for UEFI", ui.dialog);
+    await ui.audit("hardware-buses");
+    await ui.confirm("Save");
+    const { machine, firmware, disks, nics } = ctl("vm", "spec", "board").spec;
+    assert.deepEqual([machine, firmware, disks.map(disk => [disk.bus, disk.size_mib]), nics.map(nic => [nic.mac, nic.model])],
+      ["q35", "uefi", [["sata", 4096 * 1024], ["virtio", 16]], [["52:54:00:ab:cd:ef", "e1000"]]]);
+    await ui.sees("SATA", ui.row("vda"));
+    await ui.go("vms");
+    ctl("vm", "remove", "board", "--with-disks", "--yes");
+  },
+
   async "an action takes only the VMs that the search shows"() {
     await ui.go("vms");
     await ui.body.getByLabel("Select all").check();

@@ -220,6 +220,7 @@ export const attachDisk = (name: string): Action =>
     inputs: [
       { id: "path", label: "Path", example: "/clusterstorage/data1/old/vdb.qcow2", isNeeded: true },
       { id: "--format", label: "Format", choices: [["", "Automatic"], "qcow2", "raw"] },
+      { id: "--bus", label: "Bus", choices: [["", "Automatic"], "virtio", "scsi", "sata", "ide"] },
       { id: "--readonly", label: "Read-only", type: "check" },
       NEXT_START,
     ],

@@ -13,6 +13,13 @@ export const SYSTEMS: Choices = [
   ["windows", "Windows"],
 ];
 
+export const MACHINES: Choices = [
+  ["q35", "q35"],
+  ["pc", "pc (i440FX)"],
+];
+
+export const BUSES: Record<string, string> = { virtio: "virtio", scsi: "SCSI", sata: "SATA", ide: "IDE" };
+
 function Device({
   name,
   more,
@@ -69,8 +76,15 @@ export function Disks({
       {bound.value.map((disk, i) => {
         const { bind, remove } = elementOf(bound, i);
         const isOld = existing.some(one => one.target === disk.target);
+        const isFile = typeof disk.file === "string";
         const more = (
           <>
+            <Choice
+              label="Bus"
+              choices={[...(isOld ? [] : [["", "Suited to the VM"] as [string, string]]), ...Object.entries(BUSES)]}
+              {...bind("bus")}
+              onChange={bus => bind("bus").onChange(bus || undefined)}
+            />
             <Amount label="Rate limit" unit="KiB/s" example="none" {...bind("rate_kib_s")} />
             <Amount label="IOPS limit" example="none" {...bind("iops")} />
             <Choice
@@ -85,17 +99,28 @@ export function Disks({
         );
         return (
           <Device key={disk.target ?? i} name={`Disk ${disk.target ?? i + 1}`} more={more} onRemove={remove}>
-            <Size label="Size" example={isOld ? "not known" : ""} {...bind("size_mib")} />
-            <Choice
-              label="Volume"
-              isDisabled={isOld}
-              choices={isOld && !disk.volume ? [["", "None"]] : volumeChoices()}
-              {...bind("volume")}
-            />
+            {isFile ? (
+              <Text label="File" example="data1:old/vdb.qcow2" help="VOLUME:FILE, or a path" {...bind("file")} />
+            ) : (
+              <>
+                <Size label="Size" example={isOld ? "not known" : ""} {...bind("size_mib")} />
+                <Choice
+                  label="Volume"
+                  isDisabled={isOld}
+                  choices={isOld && !disk.volume ? [["", "None"]] : volumeChoices()}
+                  {...bind("volume")}
+                />
+                {!isOld && <Check label="Thin" help="Otherwise its whole size is reserved now." {...bind("thin")} />}
+              </>
+            )}
           </Device>
         );
       })}
       <AddButton text="Add disk" onClick={() => bound.onChange([...bound.value, make()])} />
+      <AddButton
+        text="Add existing disk"
+        onClick={() => bound.onChange([...bound.value, { target: make().target, file: "" }])}
+      />
     </>
   );
 }
@@ -105,6 +130,8 @@ export const nicOn = ({ kind, name }: Network, nic: NicSpec = {}): NicSpec =>
   kind === "net"
     ? { ...nic, net: name, bridge: undefined, network: undefined, vlan: undefined }
     : { ...nic, ...(nic.net && { net: null, vlan: nic.vlan ?? null }), bridge: null, network: null, [kind]: name };
+
+const MODELS = ["virtio", "e1000e", "e1000", "rtl8139", "vmxnet3"];
 
 export function Nics({
   existing = [],
@@ -123,16 +150,18 @@ export function Nics({
     <>
       {bound.value.map((nic, i) => {
         const { set, bind, remove } = elementOf(bound, i);
+        const oldMac = existing.find(one => one.mac === (nic.former_mac ?? nic.mac))?.mac;
+        const setMac = (mac: string) =>
+          set({ ...nic, mac: mac || undefined, former_mac: mac === oldMac ? undefined : oldMac });
         const more = (
           <>
             <Choice
               label="Model"
-              isDisabled={existing.some(one => one.mac === nic.mac)}
-              help={nic.mac && `MAC address ${nic.mac}`}
               {...bind("model")}
-              choices={[["", "Suited to the system"], "virtio", "e1000e", "e1000", "rtl8139"]}
+              choices={[...(oldMac ? [] : [["", "Suited to the system"] as [string, string]]), ...MODELS]}
               onChange={model => set({ ...nic, model: model || undefined })}
             />
+            <Text label="MAC address" example={makeMac ? "" : "automatic"} {...bind("mac")} onChange={setMac} />
             <Amount label="Rate limit" unit="kbit/s" example="none" {...bind("rate_kbit")} />
             <Amount label="MTU" example="none" {...bind("mtu")} />
             <Amount
@@ -145,7 +174,7 @@ export function Nics({
           </>
         );
         return (
-          <Device key={nic.mac ?? i} name={`Card ${i + 1}`} more={more} onRemove={remove}>
+          <Device key={i} name={`Card ${i + 1}`} more={more} onRemove={remove}>
             <Choice
               label="Network"
               choices={choices}
@@ -215,8 +244,9 @@ export function tidyCloudInit(typed?: CloudInit | null): CloudInit | null {
 export function lackOf(spec: Partial<VmSpec>, existing: DiskSpec[] = []): string {
   if (spec.memory_mib === 0) return "Enter the size of the memory.";
   if (spec.vcpus === 0) return "Enter the number of virtual CPUs.";
+  if (spec.disks?.some(disk => disk.file === "")) return "Enter the file of each existing disk.";
   const isBlank = (disk: DiskSpec) =>
-    !disk.size_mib && !disk.image && !existing.some(one => one.target === disk.target);
+    !disk.size_mib && !disk.image && !disk.file && !existing.some(one => one.target === disk.target);
   return spec.disks?.some(isBlank) ? "Enter the size of each new disk." : "";
 }
 

@@ -8,7 +8,7 @@ import { vmVolumes } from "../lib/model";
 import { present, split } from "../lib/words";
 import { Amount, type Bound, Check, Choice, Fields, Lines, Picks, Size, Text, binder } from "../ui/fields";
 import { Folded } from "../ui/parts";
-import { CloudInitFields, Disks, Nics, SizeFields, lackOf, tidyCloudInit } from "./devices";
+import { CloudInitFields, Disks, MACHINES, Nics, SizeFields, lackOf, tidyCloudInit } from "./devices";
 import { HostDevicePicker } from "./host_devices";
 import { ImageField } from "./image";
 
@@ -97,14 +97,14 @@ function form(bound: Bound<Values>) {
           />
           <Choice
             label="Firmware"
-            isDisabled
             choices={[
               ["uefi", "UEFI"],
               ["bios", "BIOS"],
             ]}
-            help="It is fixed when a VM is created."
+            help="The guest needs a boot loader for it."
             {...bind("firmware")}
           />
+          <Choice label="Machine type" choices={MACHINES} {...bind("machine")} />
           <Check label="TPM" {...bind("tpm")} />
         </Fields>
       </Folded>
@@ -137,6 +137,7 @@ function changesOf(before: VmSpec, now: VmSpec): Partial<VmSpec> {
 function task({ typed: { name, etag, spec: before }, spec, restart, deleteDisks }: Values): Task | string {
   const changes = changesOf(before, spec);
   if (!Object.keys(changes).length) return "No changes yet.";
+  if (changes.nics?.some(nic => !nic.mac)) return "Enter the MAC address of each card.";
   if (changes.cloud_init) changes.cloud_init = tidyCloudInit(changes.cloud_init);
   if (changes.host_devices) changes.host_devices = split(changes.host_devices.join().toLowerCase(), /,/);
   const options = [

@@ -14,7 +14,7 @@ import { type Action, Buttons } from "../ui/actions";
 import { type Bound, Check, Choice, Fields, Picks, Text, binder } from "../ui/fields";
 import { Folded, Notice, Toggles } from "../ui/parts";
 import { networksOf } from "./choices";
-import { CloudInitFields, Disks, Nics, SYSTEMS, SizeFields, lackOf, nicOn, tidyCloudInit } from "./devices";
+import { CloudInitFields, Disks, MACHINES, Nics, SYSTEMS, SizeFields, lackOf, nicOn, tidyCloudInit } from "./devices";
 import { ImageField } from "./image";
 import { RULE_KINDS } from "./rule";
 import { ScheduleFields } from "./schedule";
@@ -127,6 +127,7 @@ function form(bound: Bound<Values>) {
               {...bind("firmware")}
             />
           )}
+          {!isClone && <Choice label="Machine type" choices={MACHINES} {...bind("machine")} />}
         </Fields>
       </Folded>
       <Check label="Start it now" {...bind("starts")} />
@@ -137,8 +138,8 @@ function form(bound: Bound<Values>) {
   );
 }
 
-function hardwareOf({ source, iso, image, os, firmware, disks, nics }: Values): Partial<VmSpec> {
-  const common = { os, firmware: firmware || undefined, disks, nics };
+function hardwareOf({ source, iso, image, os, firmware, machine, disks, nics }: Values): Partial<VmSpec> {
+  const common = { os, firmware: firmware || undefined, machine, disks, nics };
   if (source === "iso") return { ...common, cd: iso || undefined };
   return source === "image" ? { ...common, disks: disks?.map((disk, i) => (i ? disk : { ...disk, image })) } : {};
 }
@@ -190,6 +191,7 @@ async function open(preset: Partial<Values>): Promise<void> {
       source: "iso",
       starts: true,
       os: "other",
+      machine: "q35",
       memory_mib: 4096,
       vcpus: 2,
       disks: [newDisk()],

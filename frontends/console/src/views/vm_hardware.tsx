@@ -2,6 +2,7 @@
 // The hardware of a VM. A value that waits for the next start shows as "old → new" in its row.
 import { attachDisk, diskActions, editHardware, insertCd, isCdDrive } from "../actions/vm";
 import type { Disk, Nic, WholeVm } from "../api/vm";
+import { BUSES } from "../forms/devices";
 import { BOOT_DEVICES } from "../forms/vm_hardware";
 import { useSpec } from "../lib/lists";
 import { count, joined, mib } from "../lib/words";
@@ -41,6 +42,7 @@ export function VmHardware({ vm }: { vm: WholeVm }) {
     const size = specOf(disk)?.size_mib;
     return problem ? <Badge tone="warn" text={problem} /> : size ? mib(size) : "";
   };
+  const busOf = (disk: Disk, bus = specOf(disk)?.bus ?? "") => BUSES[bus] ?? bus;
   return (
     <>
       <Notice tone="warn">{error}</Notice>
@@ -85,6 +87,7 @@ export function VmHardware({ vm }: { vm: WholeVm }) {
               cell: disk => (disk.cdrom ? "CD drive" : joined([disk.format, disk.readonly && "read-only"])),
             },
             { title: "Size", cell: sizeOf },
+            { title: "Bus", cell: disk => busOf(disk) },
             { title: "Volume", cell: disk => <Link to="volumes" name={specOf(disk)?.volume ?? ""} /> },
             { title: "Image", cell: disk => changing(disk.now.source || "empty", disk.source || "empty") },
           ]}
