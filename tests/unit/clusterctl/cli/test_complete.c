@@ -54,7 +54,7 @@ static void test_offers(void)
 		      "network fence disarm arm "
 		      "incident peer replica survives headroom balance rule consolidate plan why "
 		      "why-not cpu create token join validate cluster maintain notify metrics "
-		      "relay key settings help" },
+		      "access relay key settings help" },
 		{ "v", "vm volume validate" },
 		{ "validate|", "guests all system" },
 		{ "validate|guests|", "status stop" },
