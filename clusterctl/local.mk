@@ -60,6 +60,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/import/clone.h \
 	%D%/import/source_snapshot.c \
 	%D%/import/source_snapshot.h \
+	%D%/import/overlays.c \
+	%D%/import/overlays.h \
 	%D%/maintain/flaws.c \
 	%D%/maintain/flaws.h \
 	%D%/maintain/patch.c \

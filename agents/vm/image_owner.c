@@ -13,6 +13,7 @@
 #include "domain/definition.h"
 #include "domain/device/disk_image.h"
 #include "domain/metadata.h"
+#include "image/original.h"
 #include "migrate/libvirt/local_disk.h"
 #include "migrate/libvirt/qemu_process.h"
 
@@ -110,8 +111,11 @@ size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const
 	if (!capabilities || !image_owner_of_qemu(capabilities, &user, &group))
 		return 0;
 	for (size_t i = 0; i < n; i++) {
+		size_t ours = original_count_above(disks[i]->source, disks[i]->chain,
+						   disks[i]->n_chain);
+
 		image_chown(disks[i]->source, user, group);
-		for (size_t c = 0; c < disks[i]->n_chain; c++)
+		for (size_t c = 0; c < ours; c++)
 			image_chown(disks[i]->chain[c], user, group);
 		ret_targets[i] = disks[i]->target;
 	}

@@ -26,8 +26,8 @@ size_t image_owner_choose(const struct buf *xml, Wire__Disk *const *disks, size_
 			  const char *const *shared, size_t shared_n, const Wire__Disk **ret);
 /*
  * Each of them, and the images in its chain, belong to QEMU's user afterwards, if the file system
- * lets that be. Gives their targets, borrowed from disks; room for n. None where libvirt leaves
- * owners alone anyway.
+ * lets that be. Originals (image/original.h) keep their owner. Gives their targets, borrowed from
+ * disks; room for n. None where libvirt leaves owners alone anyway.
  */
 size_t image_owner_give(struct libvirt_connection *link, const Wire__Disk *const *disks, size_t n,
 			const char **ret_targets);

@@ -22,7 +22,9 @@
 #include "base/mem.h"
 #include "domain/device/ports.h"
 #include "domain/device/tpm.h"
+#include "domain/device/vhdx_chain.h"
 #include "domain/hardware.h"
+#include "image/original.h"
 #include "migrate/libvirt/arrival.h"
 #include "migrate/libvirt/disk_error.h"
 #include "migrate/libvirt/hotplug.h"
@@ -374,6 +376,18 @@ static void give_images(const Wire__DomStart *start, const struct chain *chain,
 	free(disks);
 }
 
+static void spell_vhdx_chains(const struct chain *chain, struct buf *xml)
+{
+	for (size_t i = 0; i < chain->n; i++) {
+		const Wire__Disk *disk = chain->disks[i];
+		size_t n = disk->n_chain;
+
+		if (n && original_count_above(disk->source, disk->chain, n) == n - 1 &&
+		    original_is_vhdx(n > 1 ? disk->chain[n - 2] : disk->source))
+			domain_spell_vhdx_chain(xml, disk);
+	}
+}
+
 static void empty_drives(const struct request *request, struct buf *xml)
 {
 	_cleanup_(freep) char *emptied = drives_without_gone(buf_str(xml), request->body);
@@ -443,6 +457,7 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	    !check_overlays(request, link, &chain) || !fetch_tpm(request, link, &xml))
 		return;
 	give_images(start, &chain, link, &xml);
+	spell_vhdx_chains(&chain, &xml);
 	empty_drives(request, &xml);
 	add_spare_ports(&xml);
 	if (guest_making(request->agent, request->guest) < 0) {

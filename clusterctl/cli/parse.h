@@ -102,7 +102,7 @@ enum {
 	CLI_FORCE_DESTROYS = 1 << 7, /* the same, only with --force */
 };
 
-enum { CLI_ARGS = 4, CLI_OPTIONS = 24 };
+enum { CLI_ARGS = 4, CLI_OPTIONS = 28 };
 
 struct cli_command {
 	const char *words; /* "vm migrate" */

@@ -30,6 +30,7 @@ static const struct {
 	{ "yes", IMPORT_DEFINITION, "this kind of import does not ask for confirmation" },
 	{ "trust", IMPORT_DEFINITION, "only a libvirt definition can refer to a node's resources" },
 	{ "volume", IMPORT_IMAGES, "use --copy-disks VOLUME to copy the disks of a definition" },
+	{ "overlay", IMPORT_IMAGES, "give the disk images in place of the definition" },
 	{ "memory", IMPORT_IMAGES, "the value comes from the definition" },
 	{ "vcpus", IMPORT_IMAGES, "the value comes from the definition" },
 	{ "firmware", IMPORT_IMAGES, "the value comes from the definition" },
@@ -54,6 +55,12 @@ static bool options_fit(const struct cli_call *call, enum import_mode import_mod
 			import_mode == IMPORT_DOMAIN && !(applies_to[i].modes & IMPORT_DEFINITION)
 				? "a domain on a node is imported unchanged"
 				: applies_to[i].instead);
+		return false;
+	}
+	if (cli_has(call, "overlay") && cli_has(call, "format")) {
+		*ret_error = ctl_error_input(EXIT_USAGE, "--format",
+					     "--format cannot be used with --overlay, because an "
+					     "overlay is always qcow2: give it to vm disk move");
 		return false;
 	}
 	return true;
@@ -161,6 +168,7 @@ static bool warm_options_fit(const struct cli_call *call, struct ctl_error *ret_
 	} others[] = {
 		{ "from", "--from takes over a domain whose disks are already on a volume" },
 		{ "copy-disks", "use --volume to choose where the disks are copied" },
+		{ "overlay", "an import either copies in passes or starts on overlays" },
 		{ "format", "the setting vm.disk_format determines the format" },
 		{ "cloud-init", "the guest is imported unchanged" },
 		{ "yes", "this kind of import does not ask for confirmation" },

@@ -383,6 +383,9 @@ static const struct cli_command commands[] = {
 			  "copy disks to this volume if they are not on a volume yet",
 			  CLI_VOLUME },
 			{ "volume", "VOLUME", "put disk images on this volume", CLI_VOLUME },
+			{ "overlay", NULL,
+			  "copy nothing: run the VM on overlays over its images, until vm disk "
+			  "move" },
 			{ "format", "raw|qcow2", "format of the copies" },
 			{ "memory", "SIZE", "memory of a VM created from disk images (default 4G)",
 			  CLI_SIZE },

@@ -469,6 +469,11 @@ json_t *content_users_of(const struct content_users *users, const char *path)
 	return names;
 }
 
+const char *content_users_writer(const struct content_users *users, const char *path)
+{
+	return json_string_value(json_array_get(noted_vms(users, users->writers, path), 0));
+}
+
 /* A snapshot that the record does not know leaves such an image (image/overlay.h). */
 static char *doubt_of_overlay(const struct content_users *users, const char *path)
 {
@@ -476,8 +481,7 @@ static char *doubt_of_overlay(const struct content_users *users, const char *pat
 
 	argv_add(&files, path);
 	for (size_t i = 0; i < files.count && i < DEPTH_MAX; i++) {
-		const json_t *vms = i ? noted_vms(users, users->writers, files.items[i]) : NULL;
-		const char *vm = json_string_value(json_array_get(vms, 0));
+		const char *vm = i ? content_users_writer(users, files.items[i]) : NULL;
 
 		if (vm)
 			return mem_printf("%s is built on a disk of %s, and may have that guest's "

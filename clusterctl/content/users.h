@@ -37,6 +37,9 @@ bool content_users_know(const struct content_users *users, const char *path);
 /* Returns a new array of names. A running job uses the directory of its VM, or all disks. */
 json_t *content_users_of(const struct content_users *users, const char *path);
 
+/* The name of a VM whose guest writes to the file; NULL: there is none. */
+const char *content_users_writer(const struct content_users *users, const char *path);
+
 /* Why a file without users may yet be needed, as a clause for free(); NULL: it is not needed. */
 char *content_users_doubt(const struct content_users *users, const char *path);
 

@@ -13,6 +13,7 @@
 #include "clusterctl/client/job.h"
 #include "clusterctl/import/admission.h"
 #include "clusterctl/import/import.h"
+#include "clusterctl/import/overlays.h"
 #include "clusterctl/import/virt_v2v.h"
 #include "clusterctl/import/windows.h"
 #include "clusterctl/vm/discard.h"
@@ -483,6 +484,8 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	if (!(told ? read_told(import, told, &guest->spec, format, ret_error)
 		   : read_images(import, &guest->spec, format, ret_error)))
 		return false;
+	if (cli_has(import->call, "overlay") && !import_overlays_plan(import, ret_error))
+		return false;
 	firmware = firmware_of(told, firmware);
 	if (told && import->bring)
 		found = (struct v2v_guest){ .windows = told->is_windows,
@@ -501,7 +504,7 @@ static bool guest_prepare(struct guest *guest, const struct import_told *told,
 	guest->spec.nvram = NULL;
 	if (bus || guest->spec.buses[0])
 		return true;
-	if (import->bring)
+	if (import->bring || import->has_overlays)
 		ctl_say("The VM's disks use SATA, which every operating system can boot from; "
 			"--bus virtio is faster if the guest has the drivers");
 	else if (is_converted(&found))

@@ -7,6 +7,7 @@
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/client/volume.h"
+#include "clusterctl/import/overlays.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/discard.h"
 #include "clusterctl/vm/lvm_disk.h"
@@ -566,6 +567,10 @@ static bool import_unpack(struct import *import, const char *what, const char *p
 
 	if (!from || !import->volume || !unpacking.wrapping || !unpacking.wrapping->package)
 		return true;
+	if (cli_has(import->call, "overlay"))
+		return CTL_REFUSE(ret_error, "invalid",
+				  "no overlay can be built on %s, because it is compressed: omit "
+				  "--overlay to copy the disk", path);
 	/* The most common refusal need not wait for minutes of unpacking. */
 	if (!cli_has(import->call, "print") && !import_check_name(import, ret_error))
 		return false;
@@ -788,6 +793,8 @@ static bool keep_definition(const struct import *import, const char *directory,
 static bool import_make_disks(struct import *import, const char *directory,
 			      struct ctl_error *ret_error)
 {
+	if (import->has_overlays)
+		return import_overlays_make(import, directory, ret_error);
 	if (!import_check_space(import, ret_error))
 		return false;
 	if (import->copies_n)

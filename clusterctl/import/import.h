@@ -53,6 +53,7 @@ struct import {
 	bool has_place; /* some file of it is to be in a directory of its own on the volume */
 	bool joins;	/* which is there already, with disks of it */
 	bool has_new_variables; /* the file with those of UEFI is made for it */
+	bool has_overlays;	/* its disks are overlays on the images (overlays.h) */
 	const char *original;	/* the definition before a warm import gave it its files; or NULL */
 	json_t *brought;	/* path: format, of these files; or NULL */
 	char *xml;

@@ -4,6 +4,7 @@
 #include "api/json_field.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "clusterctl/cli/subprocess.h"
 #include "clusterctl/vm/file_type.h"
 #include "clusterctl/vm/image_complete.h"
@@ -150,6 +151,7 @@ static int judge_parts(const json_t *info, struct image *image, struct buf *why)
 	json_array_foreach(json_object_get(specific, "extents"), i, extent) {
 		if (r == 0)
 			r = add_part(image, field_text(extent, "filename"), why);
+		image->is_flat = text_list_has("FLAT,VMFS", field_text(extent, "format"));
 		if (field_is(extent, "format", "FLAT"))
 			image->parts_size += (uint64_t)field_number(extent, "virtual-size");
 	}

@@ -30,6 +30,7 @@ struct image {
 	uint64_t parts_size; /* what they must have together at least; 0: not known */
 	struct argv below;   /* all other files that its backing file consists of */
 	bool is_in_archive;  /* path is that archive */
+	bool is_flat;        /* a VMDK whose last extent is a raw file */
 	bool is_unlocked;    /* it is read without QEMU's locks */
 	bool is_salvaged;    /* parts that cannot be read become zeros */
 	bool is_to_come;     /* the file is not here yet; its data takes at least … */

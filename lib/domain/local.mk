@@ -40,6 +40,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/disk_discard.h \
 	%D%/device/disk_image.c \
 	%D%/device/disk_image.h \
+	%D%/device/vhdx_chain.c \
+	%D%/device/vhdx_chain.h \
 	%D%/device/former.c \
 	%D%/device/former.h \
 	%D%/device/genid.c \

@@ -7,6 +7,8 @@ noinst_LIBRARIES += %D%/libimage.a
 	%D%/image_tool.h \
 	%D%/merge_space.c \
 	%D%/merge_space.h \
+	%D%/original.c \
+	%D%/original.h \
 	%D%/overlay.c \
 	%D%/overlay.h \
 	%D%/parts.c \

@@ -60,6 +60,12 @@ async function design(): Promise<FormDesign> {
           ...network,
           SYSTEM,
           STOPPED,
+          {
+            id: "--overlay",
+            label: "Start on the original files, without a copy",
+            type: "check",
+            help: "All nodes need them at the same path. Move the VM's disks afterwards, while it runs.",
+          },
           ...folded(...HARDWARE, ...COPY, SETTINGS),
         ],
       },
