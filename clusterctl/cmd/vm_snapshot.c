@@ -19,7 +19,6 @@
 #include "clusterctl/report/snapshot_steps.h"
 #include "clusterctl/vm/revert_files.h"
 #include "image/merge_space.h"
-#include "wire/limits.h"
 
 static json_t *snapshot_request(const struct cli_call *call, const char *verb)
 {
@@ -72,6 +71,7 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 	struct change change = { .name = cli_word(call, 0), .done = "the snapshot of %s was "
 		"created" };
 	bool memory = cli_has(call, "memory"), freeze = !cli_has(call, "no-freeze");
+	const char *description = cli_value(call, "description") ?: "";
 	_cleanup_(json_decrefp) json_t *vm = NULL;
 	json_t *request, *verdict = NULL, *steps;
 	struct ctl_error error = { 0 };
@@ -81,6 +81,8 @@ int cmd_vm_snapshot_add(struct ctl *ctl, const struct cli_call *call)
 	request = snapshot_request(call, "vm-snapshot-add");
 	json_object_set_new(request, "memory", json_boolean(memory));
 	json_object_set_new(request, "freeze", json_boolean(freeze));
+	if (*description)
+		json_object_set_new(request, "description", json_string(description));
 	if (!ctl_change(ctl, change_or_plan(ctl, request), &verdict, &error))
 		return ctl_fail(ctl, &error);
 	if (freeze && !memory)
@@ -233,7 +235,7 @@ static void row_of_snapshot(struct table *table, const json_t *snapshot, void *c
 			  : field_is(snapshot, "state", "ready") &&
 					  field_true(snapshot, "partly_merged")
 				  ? "partly merged, so the VM cannot be reverted to it"
-				  : "");
+				  : field_text(snapshot, "description"));
 }
 
 int cmd_vm_snapshot_list(struct ctl *ctl, const struct cli_call *call)
@@ -285,43 +287,6 @@ static void revert_free(struct revert *revert)
 	free(revert->xml);
 }
 
-/* The images tell a node without the volume from a file that is gone. */
-static struct ctl_error revert_refuse_definition(const json_t *snapshot, int error)
-{
-	const json_t *layer = json_array_get(json_object_get(snapshot, "layers"), 0);
-	const char *path = field_text(snapshot, "definition"), *image = field_text(layer, "below");
-	bool is_damaged = error == ENODATA || error == EBADMSG;
-
-	if (!is_damaged && (error != ENOENT || access(image, F_OK) < 0))
-		return ctl_error_make(EXIT_FAILED, "not-ready",
-				      "%s: %s; run this%s on a node that has the images",
-				      path, strerror(error), ctl_as_root());
-	return ctl_error_make(EXIT_FAILED, "not-ready",
-			      "snapshot %s needs the definition %s, which is %s: restore that "
-			      "file. If you cannot, use qemu-img convert -U to copy the snapshot's "
-			      "data from its images, such as %s",
-			      field_text(snapshot, "name"), path,
-			      is_damaged ? "damaged" : "missing", image);
-}
-
-static bool revert_read_definition(struct revert *revert, struct ctl_error *ret_error)
-{
-	const char *path = field_text(revert->snapshot, "definition");
-	FILE *file = fopen(path, "re");
-	int error = errno;
-
-	revert->xml = mem_array(1, WIRE_XML_MAX + 1);
-	if (file) {
-		error = fread(revert->xml, 1, WIRE_XML_MAX, file) ? 0 : ENODATA;
-		fclose(file);
-	}
-	if (!error && !wire_text_ok(revert->xml, strlen(revert->xml), true))
-		error = EBADMSG;
-	if (error)
-		*ret_error = revert_refuse_definition(revert->snapshot, error);
-	return !error;
-}
-
 static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct revert *revert,
 			struct ctl_error *ret_error)
 {
@@ -359,7 +324,7 @@ static bool revert_find(struct ctl *ctl, const struct cli_call *call, struct rev
 					    "%s is not stopped: run clusterctl vm stop %s first, "
 					    "or add --stop", vm, vm);
 	else
-		return revert_read_definition(revert, ret_error) &&
+		return revert_read_definition(revert->snapshot, &revert->xml, ret_error) &&
 		       revert_files_exist(revert->vm, revert->snapshot, revert->xml,
 					  revert->has_memory, ret_error);
 	return false;

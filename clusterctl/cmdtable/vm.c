@@ -434,6 +434,8 @@ static const struct cli_command commands[] = {
 		.words = "vm clone",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "NEW-NAME", CLI_TEXT, CLI_ONE } },
 		.options = {
+			{ "snapshot", "SNAPSHOT", "copy the VM as it was at this snapshot",
+			  CLI_SNAPSHOT },
 			{ "linked", NULL,
 			  "use the template's disks as backing files instead of copying them" },
 			{ "volume", "VOLUME",
@@ -455,6 +457,7 @@ static const struct cli_command commands[] = {
 			"addresses. A linked clone holds only its own changes, and always depends "
 			"on its template's disks.",
 		.example = "  clusterctl vm clone web1 web2\n"
+			   "  clusterctl vm clone web1 old --snapshot before-update --stopped\n"
 			   "  clusterctl vm clone debian web3 --linked \\\n"
 			   "      --cloud-init user=admin,ssh-key=admin.pub,ip=dhcp",
 	},
@@ -696,9 +699,10 @@ static const struct cli_command commands[] = {
 	{
 		.words = "vm snapshot add",
 		.right = VM_RIGHT_KEEP,
-		.owner_options = "memory,no-freeze",
+		.owner_options = "description,memory,no-freeze",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "SNAPSHOT", CLI_TEXT, CLI_ONE } },
 		.options = {
+			{ "description", "TEXT", "say what the snapshot is for, in one line" },
 			{ "memory", NULL,
 			  "also save the VM's memory, pausing the guest while it is saved" },
 			{ "no-freeze", NULL, "do not ask the guest agent to freeze file systems" },

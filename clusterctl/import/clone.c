@@ -36,6 +36,7 @@ struct clone {
 	json_t *source;		/* its record */
 	bool linked, gets_seed;
 	struct source_snapshot snapshot;
+	const json_t *chosen;	/* the record of the snapshot of --snapshot, or NULL */
 	json_t *sizes;
 	struct import_copy overlays[IMPORT_COPIES_MAX];
 	size_t overlays_n;
@@ -284,7 +285,9 @@ static bool clone_take_disks(struct clone *clone, struct ctl_error *ret_error)
 static bool clone_take_variables(struct clone *clone, struct ctl_error *ret_error)
 {
 	struct import *import = &clone->import;
-	_cleanup_(freep) char *path = domain_variables_path(import->xml, strlen(import->xml));
+	_cleanup_(freep) char *path =
+		clone->chosen ? mem_strdup(field_text(clone->chosen, "variables"))
+			      : domain_variables_path(import->xml, strlen(import->xml));
 	struct import_copy *copy = &import->copies[import->copies_n];
 	json_t *chain;
 	bool ok;
@@ -297,7 +300,7 @@ static bool clone_take_variables(struct clone *clone, struct ctl_error *ret_erro
 			"ones");
 		return true;
 	}
-	if (access(path, F_OK) < 0 && errno == ENOENT &&
+	if (!clone->chosen && access(path, F_OK) < 0 && errno == ENOENT &&
 	    new_disk_volume_is_mounted(volume_holding(clone, path)))
 		return true;
 	*copy = (struct import_copy){ .format = "raw", .file = mem_strdup(VARIABLES_FILE) };
@@ -444,6 +447,23 @@ static bool clone_plan_snapshot(struct clone *clone, struct ctl_error *ret_error
 	       source_snapshot_plan(&clone->snapshot, clone->import.ctl, clone->source, ret_error);
 }
 
+static bool clone_choose_snapshot(struct clone *clone, struct ctl_error *ret_error)
+{
+	const char *name = cli_value(clone->import.call, "snapshot");
+
+	if (!name)
+		return true;
+	if (clone->linked)
+		return CTL_BLAME(ret_error, "--linked",
+				 "the clone of a snapshot is always a full copy: omit --linked");
+	clone->chosen = source_snapshot_choose(&clone->snapshot, clone->import.ctl, clone->source,
+					       name, ret_error);
+	if (*field_text(clone->chosen, "image"))
+		ctl_say("- the snapshot's memory is not copied, so the clone starts as after a "
+			"power failure");
+	return clone->chosen;
+}
+
 /* All is looked at before anything is made. */
 static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 {
@@ -453,6 +473,7 @@ static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 	if (!ctl_ask_object(import->ctl,
 			    json_pack("{s:s,s:s}", "do", "vm", "name", cli_word(import->call, 0)),
 			    &clone->source, ret_error) ||
+	    !clone_choose_snapshot(clone, ret_error) ||
 	    !import_ask_vms(import, ret_error) || !clone_check_name(clone, ret_error) ||
 	    !clone_choose_volume(clone, ret_error) || !import_choose_directory(import, ret_error) ||
 	    !clone_check_place(clone, ret_error) ||
@@ -468,9 +489,13 @@ static bool clone_prepare(struct clone *clone, struct ctl_error *ret_error)
 		"generation", field_number(clone->source, "generation"), "digest",
 		field_text(json_object_get(clone->source, "essence"), "digest"), "chains",
 		clone->linked ? clone->chains : NULL);
-	if (!clone->linked && field_is(clone->source, "phase", "run") &&
-	    !field_true(clone->source, "unmanaged") && !field_true(clone->source, "parked") &&
-	    !clone_plan_snapshot(clone, ret_error))
+	if (clone->chosen)
+		json_object_update_new(json_object_get(clone->more, "clone_of"),
+				       json_pack("{s:b,s:I}", "from_snapshot", true, "snapshot",
+						 clone->snapshot.id));
+	else if (!clone->linked && field_is(clone->source, "phase", "run") &&
+		 !field_true(clone->source, "unmanaged") && !field_true(clone->source, "parked") &&
+		 !clone_plan_snapshot(clone, ret_error))
 		return false;
 	return clone_try(clone, ret_error);
 }
@@ -539,15 +564,17 @@ static bool finish_files(struct import *import, const char *directory, struct ct
 	restart_timeout(import->ctl);
 	if (!clone_try(clone, ret_error))
 		return false;
-	if (clone->snapshot.may_exist &&
+	if (clone->snapshot.ctl &&
 	    !(snapshot = source_snapshot_read(&clone->snapshot, ret_error)))
 		return false;
 	source_image_stamp(clone->read, &stamp);
 	if (strcmp(buf_str(&stamp), buf_str(&clone->stamp)) == 0)
 		return true;
 	*ret_error = ctl_error_make(EXIT_FAILED, "stale",
-				    "another program wrote to the disks of %s during cloning, so "
-				    "the copy may be damaged: clone the VM again",
+				    "%s wrote to the disks of %s during cloning, so the copy may "
+				    "be damaged: clone the VM again",
+				    clone->snapshot.ctl ? "a merge or another program"
+							: "another program",
 				    field_text(clone->source, "name"));
 	return false;
 }
@@ -611,6 +638,22 @@ static void clone_release_source(struct clone *clone)
 	job_defer_cancel(false);
 }
 
+/* A copy may have failed only because the snapshot's files were deleted. */
+static void clone_blame_snapshot(struct clone *clone, struct ctl_error *error)
+{
+	struct ctl_error cause = { 0 };
+	json_auto_t *snapshot = NULL;
+
+	restart_timeout(clone->import.ctl);
+	snapshot = source_snapshot_read(&clone->snapshot, &cause);
+	if (!snapshot && strcmp(cause.code, "stale") == 0) {
+		ctl_error_free(error);
+		*error = cause;
+	} else {
+		ctl_error_free(&cause);
+	}
+}
+
 bool clone_copy(struct clone *clone, struct ctl_error *ret_error)
 {
 	struct import *import = &clone->import;
@@ -627,9 +670,11 @@ bool clone_copy(struct clone *clone, struct ctl_error *ret_error)
 	/* A cancel ends only the copy, so that the snapshot is always removed. */
 	subprocess_hold_signals();
 	job_defer_cancel(true);
-	is_done = !clone->snapshot.ctl || clone_take_snapshot(clone, ret_error);
+	is_done = !clone->snapshot.ctl || clone->chosen || clone_take_snapshot(clone, ret_error);
 	job_defer_cancel(false);
 	is_done = is_done && import_copy_all(import, ret_error);
+	if (!is_done && clone->chosen && !subprocess_interrupted())
+		clone_blame_snapshot(clone, ret_error);
 	if (is_done)
 		job_no_return();
 	else

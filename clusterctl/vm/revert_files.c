@@ -2,12 +2,15 @@
 #include "clusterctl/vm/revert_files.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
+#include "base/mem.h"
 #include "domain/definition.h"
 #include "domain/prerequisites.h"
+#include "wire/limits.h"
 
 /* Whether both paths begin with the same directory, as /clusterstorage. */
 static bool revert_is_beside(const char *path, const char *other)
@@ -117,4 +120,42 @@ bool revert_files_exist(const json_t *vm, const json_t *snapshot, const char *xm
 				  with_memory ? field_text(snapshot, "image") : "",
 				  ", or use --cold", ret_error) &&
 	       revert_others_exist(snapshot, xml, ret_error);
+}
+
+/* The images tell a node without the volume from a file that is gone. */
+static struct ctl_error revert_refuse_definition(const json_t *snapshot, int error)
+{
+	const json_t *layer = json_array_get(json_object_get(snapshot, "layers"), 0);
+	const char *path = field_text(snapshot, "definition"), *image = field_text(layer, "below");
+	bool is_damaged = error == ENODATA || error == EBADMSG;
+
+	if (!is_damaged && (error != ENOENT || access(image, F_OK) < 0))
+		return ctl_error_make(EXIT_FAILED, "not-ready",
+				      "%s: %s; run this%s on a node that has the images",
+				      path, strerror(error), ctl_as_root());
+	return ctl_error_make(EXIT_FAILED, "not-ready",
+			      "snapshot %s needs the definition %s, which is %s: restore that "
+			      "file. If you cannot, use qemu-img convert -U to copy the snapshot's "
+			      "data from its images, such as %s",
+			      field_text(snapshot, "name"), path,
+			      is_damaged ? "damaged" : "missing", image);
+}
+
+bool revert_read_definition(const json_t *snapshot, char **ret_xml, struct ctl_error *ret_error)
+{
+	_cleanup_(freep) char *xml = mem_array(1, WIRE_XML_MAX + 1);
+	FILE *file = fopen(field_text(snapshot, "definition"), "re");
+	int error = errno;
+
+	if (file) {
+		error = fread(xml, 1, WIRE_XML_MAX, file) ? 0 : ENODATA;
+		fclose(file);
+	}
+	if (!error && !wire_text_ok(xml, strlen(xml), true))
+		error = EBADMSG;
+	if (error)
+		*ret_error = revert_refuse_definition(snapshot, error);
+	else
+		*ret_xml = steal_ptr(xml);
+	return !error;
 }

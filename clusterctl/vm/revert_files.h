@@ -15,4 +15,7 @@
 bool revert_files_exist(const json_t *vm, const json_t *snapshot, const char *xml, bool with_memory,
 			struct ctl_error *ret_error);
 
+/* Reads the definition that the VM had at a snapshot, for the caller to free. */
+bool revert_read_definition(const json_t *snapshot, char **ret_xml, struct ctl_error *ret_error);
+
 #endif

@@ -24,7 +24,8 @@ static const struct operation {
 	{ "fence_test", ROLE_OPERATOR, VM_RIGHT_NONE, "name,node,on" },
 	{ "balance_pause", ROLE_OPERATOR, VM_RIGHT_NONE, "for_s,reason,resume" },
 	/* A revert, a restore and a new CD name files, so only root asks for them for an owner. */
-	{ "vm-snapshot-add", ROLE_ADMINISTRATOR, VM_RIGHT_KEEP, "name,snapshot,memory,freeze" },
+	{ "vm-snapshot-add", ROLE_ADMINISTRATOR, VM_RIGHT_KEEP,
+	  "name,snapshot,memory,freeze,description" },
 	{ "vm-snapshot-remove", ROLE_ADMINISTRATOR, VM_RIGHT_KEEP, "name,snapshot" },
 	{ "vm-backup", ROLE_ADMINISTRATOR, VM_RIGHT_KEEP, "name,freeze" },
 	{ "vm-cd-eject", ROLE_ADMINISTRATOR, VM_RIGHT_KEEP, "name,target,force,next_start" },

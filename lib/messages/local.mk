@@ -65,6 +65,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/site.h \
 	%D%/snapshot.def \
 	%D%/snapshot.h \
+	%D%/snapshot_use.def \
+	%D%/snapshot_use.h \
 	%D%/soak.def \
 	%D%/soak.h \
 	%D%/stuck.def \

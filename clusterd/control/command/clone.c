@@ -36,7 +36,7 @@ static void inherit_settings(const struct command_builder *builder, const Wire__
 int command_take_origin(struct command_builder *builder, Wire__VmAdd *add)
 {
 	static const char *const keys[] = { "vm", "generation", "digest", "chains",
-					    "from_snapshot", NULL };
+					    "from_snapshot", "snapshot", NULL };
 	struct command_builder inner = *builder;
 	const Wire__Vm *source;
 	const json_t *generation;
@@ -61,6 +61,8 @@ int command_take_origin(struct command_builder *builder, Wire__VmAdd *add)
 		error = command_take_id(&inner, "digest", &add->origin->digest);
 	if (!error)
 		error = command_take_bool(&inner, "from_snapshot", &from_snapshot);
+	if (!error)
+		error = command_take_id(&inner, "snapshot", &add->origin->snapshot);
 	add->origin->from_snapshot = from_snapshot;
 	source = error ? NULL : state_vm(builder->source->state, add->origin->vm);
 	if (source)

@@ -14,6 +14,8 @@
 #include "domain/device/disk_image.h"
 #include "domain/hardware.h"
 #include "messages/snapshot.h"
+#include "messages/snapshot_use.h"
+#include "wire/limits.h"
 
 #define ASK(x) WIRE__SNAPSHOT_ASK__WHAT__##x
 
@@ -47,9 +49,27 @@ static int begin_ask(struct command_builder *builder, const char *const *keys,
 
 /* ---------------------------------------------------------------- take */
 
+static int take_description(struct command_builder *builder, Wire__VmSnapshot *snapshot)
+{
+	enum { DESCRIPTION_MAX = 255 };
+	const char *text = "";
+	int error = command_given(builder, "description")
+			    ? command_need_text(builder, "description", &text)
+			    : 0;
+
+	if (error || !*text)
+		return error;
+	if (strlen(text) > DESCRIPTION_MAX || !wire_text_ok(text, strlen(text), false))
+		return REFUSE(builder, "invalid", MSG_SNAPSHOT_DESCRIPTION_INVALID,
+			      DESCRIPTION_MAX);
+	wire_set(&snapshot->description, text);
+	return command_need_feature(builder, FEATURE_SNAPSHOT_USES);
+}
+
 int command_snapshot_add(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "snapshot", "memory", "freeze", NULL };
+	static const char *const keys[] = { "name", "snapshot", "memory", "freeze", "description",
+					    NULL };
 	_cleanup_(freep) char *unfit = NULL, *image = NULL;
 	bool memory = false, freeze = true;
 	const Wire__Vm *vm = NULL;
@@ -62,6 +82,8 @@ int command_snapshot_add(struct command_builder *builder)
 		error = command_take_bool(builder, "memory", &memory);
 	if (!error)
 		error = command_take_bool(builder, "freeze", &freeze);
+	if (!error)
+		error = take_description(builder, snapshot);
 	if (error)
 		return error;
 	unfit = new_files_plan(builder->source->state, vm, false, builder->source->random,

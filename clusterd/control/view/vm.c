@@ -484,6 +484,7 @@ static const struct view_table disk_move_table = { "Disk move", &wire__disk_move
 static const struct view_field snapshot_fields[] = {
 	{ "id", NUMBER, "its number; newer snapshots have higher numbers" },
 	{ "name", TEXT, "its name" },
+	{ "description", TEXT, "what it is for, in the words of the person who took it" },
 	{ "state", WORD, "whether it is ready, being taken, or being removed" },
 	{ "stalled", BOOLEAN,
 	  "work on the snapshot is stalled until the VM starts or the command is repeated" },

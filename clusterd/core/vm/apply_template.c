@@ -5,7 +5,9 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/template.h"
+#include "messages/snapshot_use.h"
 #include "messages/vm.h"
 
 bool apply_template_unused(struct apply *apply, const Wire__Vm *vm)
@@ -81,13 +83,26 @@ bool apply_template_spared(struct apply *apply, const char *name, const Wire__Es
 	return true;
 }
 
+/* Only the snapshot's own merge writes to its images, and the record shows that first. */
+static bool snapshot_holds(struct apply *apply, const Wire__Vm *source, uint64_t id,
+			   const char *name)
+{
+	const Wire__VmSnapshot *snapshot = snapshots_with_id(source, id);
+
+	if (snapshot && snapshot->state == SNAPSHOT_STATE(READY) && !snapshot->partly_merged)
+		return true;
+	apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_SNAPSHOT_CLONE_STALE, name,
+		     source->name);
+	return false;
+}
+
 /* Each start raises the generation, so one that came and went during the copy shows here. */
 static bool origin_holds(struct apply *apply, const Wire__VmOrigin *origin, const char *name)
 {
 	const Wire__Vm *source = state_vm(apply->state, origin->vm);
 
 	if (source && origin->from_snapshot && !origin->linked)
-		return true;
+		return !origin->snapshot || snapshot_holds(apply, source, origin->snapshot, name);
 	if (!source || !source->essence || source->generation != origin->generation ||
 	    source->essence->digest != origin->digest)
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_VM_CLONE_STALE, name);
@@ -134,7 +149,13 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 
 void apply_clone_tell(struct apply *apply, const Wire__VmOrigin *origin, const Wire__Vm *vm)
 {
-	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm,
-		       origin->linked ? MSG_VM_CLONED_LINKED : MSG_VM_CLONED,
-		       state_vm(apply->state, origin->vm)->name);
+	const Wire__Vm *source = state_vm(apply->state, origin->vm);
+	const Wire__VmSnapshot *snapshot = snapshots_with_id(source, origin->snapshot);
+
+	if (origin->snapshot && snapshot)
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_SNAPSHOT_CLONED,
+			       snapshot->name, source->name);
+	else
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm,
+			       origin->linked ? MSG_VM_CLONED_LINKED : MSG_VM_CLONED, source->name);
 }

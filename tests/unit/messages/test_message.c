@@ -33,6 +33,7 @@
 #include "messages/retention.h"
 #include "messages/site.h"
 #include "messages/snapshot.h"
+#include "messages/snapshot_use.h"
 #include "messages/soak.h"
 #include "messages/spec.h"
 #include "messages/stuck.h"

@@ -21,6 +21,7 @@ import { Badge, Hint } from "../ui/parts";
 import { DataTable } from "../ui/table";
 import { backUp } from "./backup";
 
+const DESCRIPTIONS_LEVEL = 4;
 const NEW_NAME: Input = { id: "new", label: "New name", isNeeded: true };
 const NEXT_START: Input = { id: "--next-start", label: "Only at the VM's next start", type: "check", group: MORE };
 const TRAY: Input = { id: "--force", label: "Even if the guest has locked the tray", type: "check", group: MORE };
@@ -58,8 +59,12 @@ const start = ({ name, state }: BriefVm) =>
     ],
   }));
 
-const clone = ({ name, is_template: isTemplate, runs }: BriefVm) =>
+const clone = (
+  { name, is_template: isTemplate, runs }: Pick<BriefVm, "name" | "is_template" | "runs">,
+  snapshot?: string,
+) =>
   command("Clone", "vm clone", [name], async () => ({
+    ...(snapshot && { title: `Clone: ${name} as of ${snapshot}`, fixed: [`--snapshot=${snapshot}`] }),
     after: showNew,
     inputs: [
       NEW_NAME,
@@ -69,15 +74,16 @@ const clone = ({ name, is_template: isTemplate, runs }: BriefVm) =>
         id: "--stopped",
         label: "Leave the clone off",
         type: "check",
-        value: runs ? "yes" : "",
+        value: snapshot || runs ? "yes" : "",
         help: "Its guest has the host name and any fixed IP addresses of the original.",
       },
-      isTemplate && {
-        id: "--linked",
-        label: "Linked clone",
-        type: "check",
-        help: "It always depends on the template's disks.",
-      },
+      isTemplate &&
+        !snapshot && {
+          id: "--linked",
+          label: "Linked clone",
+          type: "check",
+          help: "It always depends on the template's disks.",
+        },
     ],
   }));
 
@@ -133,6 +139,11 @@ const snapshotForm = ({ name, state }: BriefVm | WholeVm) =>
         isNeeded: true,
         value: `at-${when(Date.now()).replace(" ", "-").replaceAll(":", "")}`,
       },
+      (model.status?.cluster?.feature_level ?? 0) >= DESCRIPTIONS_LEVEL && {
+        id: "--description",
+        label: "Description",
+        example: "before the update of the database",
+      },
       !isOff({ state }) && {
         id: "--memory",
         label: "Include the memory",
@@ -167,6 +178,7 @@ export const snapshotActions = (vm: WholeVm, { name, image }: Snapshot): Actions
       ],
     }),
   ),
+  clone({ ...vm, runs: vm.state !== "stopped" }, name),
 ];
 
 /** The drive with the seed of cloud-init is not for CDs. */

@@ -246,9 +246,9 @@ export interface Hardware {
 export interface Size {
   memory_mib: number; vcpus: number; memory_now_mib: number; vcpus_now: number; }
 export interface Snapshot {
-  id: number; name: string; state: "ready" | "making" | "switching" | "merging"; stalled: boolean; partly_merged: boolean;
-  text: string; at_ms: number; who: string; backup: number; frozen: boolean; image: string; definition: string; variables: string;
-  layers: SnapshotLayer[]; message?: string; args?: Record<string, unknown>; }
+  id: number; name: string; description: string; state: "ready" | "making" | "switching" | "merging"; stalled: boolean;
+  partly_merged: boolean; text: string; at_ms: number; who: string; backup: number; frozen: boolean; image: string;
+  definition: string; variables: string; layers: SnapshotLayer[]; message?: string; args?: Record<string, unknown>; }
 export interface BackupsOfAVm {
   schedule: string; policy: string; store: string; keep: string; own_store: number; own_keep: string; skip: string;
   last: RestorePoint | null; spoilt: string; overdue: boolean; problem: string; job: BackupJob | null; }

@@ -25,6 +25,8 @@ type Later =
   | `backup_${"policy" | "schedule" | "keep" | "store"}`;
 export type BriefVm = R.Newer<Required<R.BriefVm>, Later> & { protection: "yes" | "no" | "exempt" };
 export type WholeVm = R.Sure<R.Vm, "xml" | "protected" | "essence" | "in_force" | "at_next_start">;
+/** `vm snapshot list` adds the size, which is null if this node cannot see the files. */
+export type ListedSnapshot = R.Snapshot & { used_bytes: number | null };
 export type Reach = Pick<R.MigrationTargetsOfAVm, "nodes">;
 /** The form of a new VM has a `template` of its own: the name of the one to clone. */
 export type VmSpec = Required<Omit<R.VmSpec, "template">>;

@@ -51,7 +51,7 @@ function secretOf({ words }: Command): Input {
 
 function inputsOf(command: Command): Input[] {
   // An import asks only for some files, which its forecast names, so the answer is a field.
-  const isAsked = (name: string) => name === "yes" && command.words === "vm import";
+  const isAsked = (name: string) => ["vm import --yes", "vm clone --snapshot"].includes(`${command.words} --${name}`);
   const isOwn = ({ name }: Option) =>
     (HIDDEN.includes(name) && !isAsked(name)) || (name === "now" && !command.args.length);
   const args = command.args.flatMap(({ name, kind, count, words }) => {

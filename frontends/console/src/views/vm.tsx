@@ -3,12 +3,12 @@
 import { Suspense, lazy } from "react";
 import { Said } from "../actions/remedies";
 import { ejectCd, insertCd, isCdDrive, restartToApply, snapshotActions, takeSnapshot, vmActions } from "../actions/vm";
-import type { BriefVm, WholeVm } from "../api/vm";
+import type { BriefVm, ListedSnapshot, WholeVm } from "../api/vm";
 import { command, primary } from "../dialogs/inputs";
 import { Screen, whyClosed } from "../guest/screen";
-import { type Answer, useDetail } from "../lib/detail";
+import { type Answer, every, useDetail } from "../lib/detail";
 import { isDown, model } from "../lib/model";
-import { person } from "../lib/words";
+import { bytes, person } from "../lib/words";
 import { Buttons } from "../ui/actions";
 import { Badge, Heading, Hint, Loaded, Loading, Notice, Panel, Tabs, Time } from "../ui/parts";
 import { VmBadge, VmPlace, VmProgress } from "../ui/states";
@@ -70,33 +70,47 @@ function PendingEdit({ vm: { name, state, pending, not_startable: lacking } }: {
   );
 }
 
-const Snapshots = ({ vm }: { vm: WholeVm }) => (
-  <Panel title="Snapshots" actions={<Buttons of={[primary(takeSnapshot(vm))]} />}>
-    <DataTable
-      name="Snapshots"
-      rows={vm.snapshots}
-      keyOf={one => one.name}
-      actions={one => snapshotActions(vm, one)}
-      shown={2}
-      empty="No snapshots. Take one before a risky change so that you can revert to it."
-      columns={[
-        { title: "Name", value: one => one.name },
-        { title: "Taken", value: one => one.at_ms, cell: one => <Time ms={one.at_ms} /> },
-        { title: "By", value: one => person(one.who) },
-        { title: "Contains", value: one => (one.image ? "disks and memory" : "disks") },
-        {
-          title: "State",
-          cell: one => (
-            <>
-              <Badge text={one.state} />
-              <Hint>{one.text}</Hint>
-            </>
-          ),
-        },
-      ]}
-    />
-  </Panel>
-);
+function Snapshots({ vm }: { vm: WholeVm }) {
+  // The sizes are in no record, and grow while the guest writes.
+  const stamp = `${every(60)} ${vm.snapshots.map(one => `${one.id} ${one.state}`)}`;
+  const sizes = useDetail<ListedSnapshot[]>(vm.snapshots.length ? ["vm", "snapshot", "list", "--", vm.name] : null, {
+    stamp,
+  }).data;
+  const sizeOf = (id: number) => sizes?.find(one => one.id === id)?.used_bytes ?? -1;
+  return (
+    <Panel title="Snapshots" actions={<Buttons of={[primary(takeSnapshot(vm))]} />}>
+      <DataTable
+        name="Snapshots"
+        rows={vm.snapshots}
+        keyOf={one => one.name}
+        actions={one => snapshotActions(vm, one)}
+        shown={3}
+        empty="No snapshots. Take one before a risky change so that you can revert to it."
+        columns={[
+          { title: "Name", value: one => one.name },
+          { title: "Description", value: one => one.description ?? "" },
+          {
+            title: "Size",
+            value: one => sizeOf(one.id),
+            cell: one => (sizeOf(one.id) < 0 ? "unknown" : bytes(sizeOf(one.id))),
+          },
+          { title: "Taken", value: one => one.at_ms, cell: one => <Time ms={one.at_ms} /> },
+          { title: "By", value: one => person(one.who) },
+          { title: "Contains", value: one => (one.image ? "disks and memory" : "disks") },
+          {
+            title: "State",
+            cell: one => (
+              <>
+                <Badge text={one.state} />
+                <Hint>{one.text}</Hint>
+              </>
+            ),
+          },
+        ]}
+      />
+    </Panel>
+  );
+}
 
 function Tab({ vm, tab, answer }: { vm: BriefVm; tab: string; answer: Answer<WholeVm> }) {
   const drive = answer.data?.essence.disks.find(isCdDrive);

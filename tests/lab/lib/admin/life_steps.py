@@ -154,8 +154,10 @@ class Clone(Creating):
         if not args:
             return None
         linked = maybe(chance, 0.7 if look.vm(args["vm"])["is_template"] else 0.05, "--linked")
+        snapshots = look.vm(args["vm"])["snapshots"]
+        of_snapshot = maybe(chance, 0.5, "--snapshot", chance.choice(snapshots)) if snapshots else []
         return {**args, "new": free_name(chance, look, args["vm"]),
-                "words": linked + maybe(chance, 0.3, "--stopped") + maybe(chance, 0.6, "--cloud-init", "user=admin")
+                "words": linked + of_snapshot + maybe(chance, 0.3, "--stopped") + maybe(chance, 0.6, "--cloud-init", "user=admin")
                 + maybe(chance, 0.3, "--volume", chance.choice(volumes_for(args["vm"])))}
 
     def words(self, world, before):
@@ -164,8 +166,12 @@ class Clone(Creating):
     def judge(self, world, model, before, after):
         super().judge(world, model, before, after)
         source = before.vm(self.vm)
-        source = {**source, "read_only": [name for name in source["read_only"] if "cloud-init" not in name]}
-        self.carries_over(source, self.made(after), [*COPIED, "priority", "drain", "no_ha", "schedule", "keep"])
+        self.carries_over(source, self.made(after), ["priority", "drain", "no_ha", "schedule", "keep"])
+        if self.has("--snapshot"):
+            source = model.hardware.get((before.key(self.vm), self.value("--snapshot")))
+        if source:
+            source = {**source, "read_only": [name for name in source["read_only"] if "cloud-init" not in name]}
+            self.carries_over(source, self.made(after), COPIED)
         self.is_on_its_own(before, after)
         left = re.search(r"(?:are not copied from|stay with) the source:(.*)", self.answer.text)
         for key in set(re.findall(r" (\w+)=", left[1] if left else "")) - {word.split("=")[0] for word in Set.FACTS}:
@@ -173,7 +179,8 @@ class Clone(Creating):
 
     def learn(self, model, before, after):
         if not before.vm(self.args["new"]):
-            model.take_over(after.key(self.args["new"]), before.key(self.vm))
+            key = before.key(self.vm)
+            model.take_over(after.key(self.args["new"]), (key, self.value("--snapshot")) if self.has("--snapshot") else key)
 
 
 class Remove(Step):

@@ -12,6 +12,7 @@
 #include "messages/cluster.h"
 #include "messages/retention.h"
 #include "messages/snapshot.h"
+#include "messages/snapshot_use.h"
 #include "messages/vm.h"
 #include "messages/way_on.h"
 #include "tests/unit/clusterd/core/vm/images_world.h"
@@ -455,10 +456,62 @@ static void test_revert_to_taken_port(void)
 	world_free(world);
 }
 
+static const char *take_described(struct world *world, const char *description)
+{
+	return request(world, "vm-snapshot-add",
+		       json_pack("{s:s,s:s,s:s}", "name", VM, "snapshot", "c", "description",
+				 description));
+}
+
+static void test_description(void)
+{
+	struct world *world = world_with_snapshots();
+
+	REFUSED(take_described(world, "before the update"), MSG_REQUEST_NEEDS_LEVEL);
+	world_raise_level(world, FEATURE_SNAPSHOT_USES);
+	REFUSED(take_described(world, "two\nlines"), MSG_SNAPSHOT_DESCRIPTION_INVALID);
+	CU_ASSERT_STRING_EQUAL(take_described(world, "before the update"), "");
+	world_settle(world, 1000);
+	CU_ASSERT_STRING_EQUAL(snapshots_named(world_vm(world, VM), "c")->description,
+			       "before the update");
+	world_free(world);
+}
+
+static const char *add_clone(struct world *world, uint64_t snapshot)
+{
+	static const char xml[] =
+		"<domain type='qemu'><name>copy</name><memory unit='MiB'>64</memory><os>"
+		"<type arch='x86_64' machine='pc'>hvm</type></os></domain>";
+
+	return request(world, "vm-add",
+		       json_pack("{s:s,s:{s:I,s:i,s:b,s:I}}", "xml", xml, "clone_of", "vm",
+				 (json_int_t)world_vm(world, VM)->id, "generation", 0,
+				 "from_snapshot", true, "snapshot", (json_int_t)snapshot));
+}
+
+/* The node that copies may not have heard of a merge yet, but the log has. */
+static void test_clone_beside_merge(void)
+{
+	struct world *world = world_with_snapshots();
+	uint64_t a = snapshots_named(world_vm(world, VM), "a")->id;
+	uint64_t b = snapshots_named(world_vm(world, VM), "b")->id;
+
+	world_raise_level(world, FEATURE_SNAPSHOT_USES);
+	CU_ASSERT_STRING_EQUAL(merge(world, "b"), "");
+	REFUSED(add_clone(world, b), MSG_SNAPSHOT_CLONE_STALE);
+	world_settle(world, 1000);
+	CU_ASSERT_STRING_EQUAL(take(world, "b"), "");
+	world_settle(world, 1000);
+	REFUSED(add_clone(world, b), MSG_SNAPSHOT_CLONE_STALE);
+	CU_ASSERT_STRING_EQUAL(add_clone(world, a), "");
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/snapshots", { "deaths", test_deaths }, { "not taken", test_not_taken },
 	  { "unknown stays", test_unknown_stays }, { "merge yields", test_merge_yields },
 	  { "merge refused", test_merge_refused }, { "stalled before", test_stalled_before },
 	  { "no node starts", test_no_node_starts }, { "ejected disk", test_ejected_disk },
 	  { "refusals", test_refusals }, { "forget reverted", test_forget_reverted },
 	  { "revert against a rule", test_revert_against_rule },
-	  { "revert to a taken port", test_revert_to_taken_port })
+	  { "revert to a taken port", test_revert_to_taken_port },
+	  { "description", test_description }, { "clone beside a merge", test_clone_beside_merge })
