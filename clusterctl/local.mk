@@ -52,6 +52,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/content/receive.h \
 	%D%/content/removal.c \
 	%D%/content/removal.h \
+	%D%/content/adoption.c \
+	%D%/content/adoption.h \
 	%D%/content/send.c \
 	%D%/content/send.h \
 	%D%/content/users.c \

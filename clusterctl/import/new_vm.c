@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/user_input.h"
 #include "clusterctl/client/arguments.h"
+#include "clusterctl/content/adoption.h"
 #include "clusterctl/import/import.h"
 #include "clusterctl/import/windows.h"
 #include "clusterctl/vm/definition.h"
@@ -74,6 +75,17 @@ static bool new_vm_read_disks(struct new_vm *new_vm, struct ctl_error *ret_error
 				    call->given[i].value, ret_error))
 			return false;
 	return new_disks_choose_directories(&new_vm->disks, new_vm->import.ctl, ret_error);
+}
+
+/* The daemon knows the users of a disk on a volume without files. */
+static bool new_vm_may_adopt(const struct new_vm *new_vm, struct ctl_error *ret_error)
+{
+	_cleanup_(argv_free) struct argv paths = { 0 };
+
+	for (size_t i = 0; i < new_vm->disks.n; i++)
+		if (new_vm->disks.disks[i].is_there && !new_vm->disks.disks[i].is_device)
+			argv_add(&paths, new_vm->disks.disks[i].path);
+	return content_may_adopt(new_vm->import.ctl, new_vm->import.volumes, &paths, ret_error);
 }
 
 /* ---- a machine ---- */
@@ -327,7 +339,8 @@ static bool new_vm_prepare(struct new_vm *new_vm, const char *xml,
 	import->xml = xml ? mem_strdup(xml) : make_machine(new_vm, ret_error);
 	return import->xml && add_hardware(new_vm, ret_error) &&
 	       import_attach_seed(import, ret_error) &&
-	       import_check_definition(import, ret_error) && import_check_name(import, ret_error);
+	       import_check_definition(import, ret_error) && import_check_name(import, ret_error) &&
+	       new_vm_may_adopt(new_vm, ret_error);
 }
 
 static int new_vm_submit(struct new_vm *new_vm)

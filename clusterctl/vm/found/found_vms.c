@@ -240,23 +240,20 @@ static char *choose_name(const struct findings *all, const json_t *found, const 
 	return name;
 }
 
-static void put_firmware(struct buf *line, const struct found_image *first,
-			 const struct found_image *nvram)
+/* Images are named after their disk, and a guest that booted from sda or hda may lack virtio. */
+static bool needs_sata(const struct found_image *first)
 {
-	if (!nvram) {
-		buf_printf(line, " --firmware %s", boots_by_uefi(first->path) ? "uefi" : "bios");
-		return;
-	}
-	buf_append_str(line, " --nvram");
-	put_shell_word(line, nvram->path);
+	return strcspn(first->file, ".") == 3 &&
+	       (strncmp(first->file, "sd", 2) == 0 || strncmp(first->file, "hd", 2) == 0);
 }
 
-/* Images are named after their disk, and a guest that booted from sda or hda may lack virtio. */
-static void put_bus(struct buf *line, const struct found_image *first)
+/* Returns the options of vm add that suit these files, by their names. */
+static json_t *machine_options(const struct found_image *first, const struct found_image *nvram)
 {
-	if (strcspn(first->file, ".") == 3 &&
-	    (strncmp(first->file, "sd", 2) == 0 || strncmp(first->file, "hd", 2) == 0))
-		buf_append_str(line, " --bus sata");
+	const char *firmware = nvram ? NULL : boots_by_uefi(first->path) ? "uefi" : "bios";
+
+	return json_pack("{s:s*,s:s*,s:s*}", "firmware", firmware, "nvram",
+			 nvram ? nvram->path : NULL, "bus", needs_sata(first) ? "sata" : NULL);
 }
 
 static bool is_top(const struct found_image *image, const char *folder)
@@ -270,7 +267,8 @@ static json_t *describe_folder(const struct findings *all, const json_t *found, 
 	_cleanup_(freep) char *name = choose_name(all, found, folder), *obstacle = NULL;
 	const struct found_image *first = NULL, *last = NULL, *nvram = NULL;
 	_cleanup_(buf_free) struct buf line = { 0 };
-	json_t *disks, *commands;
+	json_t *disks, *commands, *options, *value;
+	const char *option;
 
 	for (size_t i = 0; i < all->n; i++) {
 		const struct found_image *image = &all->images[i];
@@ -290,8 +288,11 @@ static json_t *describe_folder(const struct findings *all, const json_t *found, 
 	disks = json_array();
 	commands = json_array();
 	buf_printf(&line, "clusterctl vm add %s --stopped", name);
-	put_firmware(&line, first, nvram);
-	put_bus(&line, first);
+	options = machine_options(first, nvram);
+	json_object_foreach(options, option, value) {
+		buf_printf(&line, " --%s", option);
+		put_shell_word(&line, json_string_value(value));
+	}
 	for (const struct found_image *image = first; image < all->images + all->n; image++) {
 		if (!is_top(image, folder))
 			continue;
@@ -308,8 +309,9 @@ static json_t *describe_folder(const struct findings *all, const json_t *found, 
 	json_array_append_new(commands, json_string(buf_str(&line)));
 	if (obstacle)
 		json_array_clear(commands);
-	return json_pack("{s:s,s:s,s:o,s:o,s:s}", "folder", folder, "name", name, "disks", disks,
-			 "commands", commands, "obstacle", obstacle ? obstacle : "");
+	return json_pack("{s:s,s:s,s:o,s:o,s:o,s:s}", "folder", folder, "name", name, "disks",
+			 disks, "options", options, "commands", commands,
+			 "obstacle", obstacle ? obstacle : "");
 }
 
 /* ---------------------------------------------------------------- all of them */

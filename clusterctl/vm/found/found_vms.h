@@ -11,6 +11,7 @@
 /*
  * Lists them by folder: [{"folder", "name", "disks": [PATH], "commands": [LINE], "obstacle"}]. The
  * lines are for a shell, and add the VM under that name; there are none if there is an obstacle.
+ * "options" has the "firmware", "nvram" and "bus" of the last line, for a form.
  * volume, vms: as the daemon lists them. -errno: the volume cannot be read.
  */
 int found_vms_list(const json_t *volume, const json_t *vms, json_t **ret);

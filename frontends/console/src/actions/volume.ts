@@ -3,6 +3,7 @@
 import type { BriefVolume, VolumeFile } from "../api/storage";
 import { type Input, MORE, command, primary, report } from "../dialogs/inputs";
 import { uploadImage } from "../forms/image";
+import { vmFromDisks } from "../forms/vm_from_disks";
 import { newVm } from "../forms/vm_new";
 import { volumeSettings } from "../forms/volume";
 import { hasProperty, hosts, namesOf } from "../lib/model";
@@ -35,10 +36,12 @@ export function volumeActions(volume: BriefVolume): Actions {
   ];
 }
 
-export function fileActions({ id, kind, orphan, used_by: users }: VolumeFile): Actions {
+export function fileActions(file: VolumeFile): Actions {
+  const { id, kind, orphan, used_by: users } = file;
   const isSource = kind === "iso" || kind === "image";
   return [
     isSource && newVm({ source: kind, [kind]: id }),
+    orphan && vmFromDisks(file),
     (isSource || orphan) &&
       command("Delete", "image remove", [id], {}, users.length > 0 && `It is used by ${some(users)}.`),
   ];

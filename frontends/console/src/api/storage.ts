@@ -41,3 +41,22 @@ export interface FoundStorage {
   exports: FoundExport[];
   problems: string[];
 }
+
+/** A directory with disks that no VM has, as `volume vms` lists it. */
+export interface FoundVm {
+  folder: string;
+  name: string;
+  disks: string[];
+  options: { firmware?: string; nvram?: string; bus?: string };
+  obstacle: string;
+}
+
+/** An entry of a folder in a restore point. The name is for people, and the path for requests. */
+export interface GuestFile {
+  name: string;
+  path: string;
+  kind: "folder" | "file" | "link" | "other";
+  bytes: number;
+  modified_ms: number;
+  target: string;
+}
