@@ -89,6 +89,10 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/forecast.h \
 	%D%/backup/guest_mount.c \
 	%D%/backup/guest_mount.h \
+	%D%/backup/guest_files.c \
+	%D%/backup/guest_files.h \
+	%D%/backup/file_visit.c \
+	%D%/backup/file_visit.h \
 	%D%/backup/restore.c \
 	%D%/backup/restore.h \
 	%D%/backup/restore_all.c \

@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "clusterctl/backup/disk_server.h"
 #include "clusterctl/cli/subprocess.h"
+#include "file/file.h"
 #include "process/clock.h"
 #include "process/run.h"
 
@@ -79,8 +80,10 @@ static bool run_guestmount(const struct guest_mount *mount, const struct argv *d
 			   const char *filesystem, struct buf *ret_errors)
 {
 	_cleanup_(argv_free) struct argv words = { 0 };
+	/* Only SIGKILL ends a guestmount that hangs, but then it cannot unmount a directory. */
 	const struct run run = { .argv = &words, .errors_max = ERRORS_MAX, .directory = "/",
-				 .keeps_environment = true, .death_signal = SIGTERM };
+				 .keeps_environment = true,
+				 .death_signal = mount->is_held ? SIGKILL : SIGTERM };
 	_cleanup_(run_result_free) struct run_result result = { 0 };
 
 	argv_add_all(&words, "guestmount", "--ro", "--no-fork",
@@ -241,6 +244,27 @@ int guest_mount_begin(const struct guest_mount *mount, struct buf *why)
 	subprocess_let_signals();
 	close(report[0]);
 	return r;
+}
+
+int guest_mount_hold(const char *directory, pid_t *ret_keeper, struct buf *why)
+{
+	/* A link of the guest would lead to a file of this node. */
+	const unsigned long flags = MS_RDONLY | MS_NODEV | MS_NOSUID | MS_NOEXEC | MS_NOSYMFOLLOW;
+	pid_t keeper = keeper_of(directory);
+	int top = mount(NULL, directory, NULL, MS_REMOUNT | MS_BIND | flags, NULL) < 0
+			  ? -1
+			  : open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int error = errno;
+
+	umount2(directory, MNT_DETACH | UMOUNT_NOFOLLOW);
+	if (top < 0 || !keeper) {
+		buf_printf(why, "the guest's files cannot be opened: %s",
+			   top < 0 ? strerror(error) : "guestmount exited");
+		closep(&top);
+		return -EIO;
+	}
+	*ret_keeper = keeper;
+	return top;
 }
 
 /* A mount whose guestmount was killed answers nothing, so its parent is resolved then. */

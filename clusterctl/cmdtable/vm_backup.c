@@ -255,6 +255,30 @@ static const struct cli_command commands[] = {
 		.help = "Removes a backup policy. The restore points of its VMs are kept.",
 		.example = "  clusterctl backup-policy remove prod",
 	},
+	{
+		.words = "__files-open",
+		.args = { { "NAME", CLI_TEXT, CLI_ONE }, { "POINT", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "filesystem", "DEVICE", "open only this file system, like /dev/sdb1" },
+			READ_PASSPHRASE,
+		},
+		.flags = CLI_HIDDEN,
+		.run = cmd_files_open,
+		.brief = "open the guest's files of a restore point",
+		.help = "The web page runs this command, and gets an id for __files-ask.",
+	},
+	{
+		.words = "__files-ask",
+		.args = { { "ID", CLI_TEXT, CLI_ONE }, { "REQUEST", CLI_TEXT, CLI_ONE } },
+		.options = {
+			{ "path", "PATH", "a path from a list (default: the top folder)" },
+			{ "offset", "BYTES", "the bytes of a download so far (default 0)" },
+		},
+		.flags = CLI_HIDDEN,
+		.run = cmd_files_ask,
+		.brief = "list, read or close the files of an open restore point",
+		.help = "The web page runs this command to browse and download a guest's files.",
+	},
 };
 
 const struct cli_page page_vm_backup = {

@@ -3,6 +3,7 @@
 import type { Peer, RestorePoint } from "../api/storage";
 import type { Replica } from "../api/vm";
 import { type FormDesign, type Input, MORE, type Way, command, report } from "../dialogs/inputs";
+import { openDialog } from "../dialogs/stack";
 import { netInput, times, volumeChoices, volumeInput } from "../forms/choices";
 import { withoutStore } from "../forms/schedule";
 import { ask } from "../lib/daemon";
@@ -10,6 +11,7 @@ import { hasRole, model, named, namesOf, stores } from "../lib/model";
 import { some, when } from "../lib/words";
 import type { Action, Actions } from "../ui/actions";
 import { Copyable, Facts, Hint } from "../ui/parts";
+import { GuestFiles } from "../views/guest_files";
 
 const IN_PLACE = "In place of its current disks";
 const AS_COPY = "As a new VM";
@@ -82,6 +84,15 @@ export function pointActions(point: RestorePoint): Actions {
       ways: restoreWays(point, await netInput("As in the restore point")),
       caution: ({ way }) => way === AS_COPY && `The guest has the same host name and IP addresses as ${point.vm}.`,
     })),
+    {
+      text: "Restore files",
+      words: "vm backup mount",
+      run: () =>
+        openDialog({
+          title: `Files: ${point.vm} as of ${when(point.at_ms)}`,
+          body: () => <GuestFiles vm={ownerOf(point)} point={point} />,
+        }),
+    },
     act("Verify", "verify", {
       inputs: [
         { id: "--sums", label: "Only the checksums, without a test boot", type: "check" },

@@ -7,14 +7,7 @@
 # limit: 1800
 . "$lab_home/lib/points.sh"
 . "$lab_home/lib/backups.sh"
-need_programs guestmount:guestmount
-# libguestfs makes its machine of Debian's packages, which a node of the lab has no list of.
-appliance=${LIBGUESTFS_PATH:-$scratch/appliance}
-if [[ ! -d $appliance ]]; then
-	compgen -G '/boot/vmlinuz-*' >/dev/null || skip "needs apt install linux-image-amd64: libguestfs boots it"
-	done_ supermin --build --copy-kernel -f ext2 --host-cpu x86_64 -o "$appliance" /usr/lib/*/guestfs/supermin.d
-	touch "$appliance/README.fixed"
-fi
+. "$lab_home/lib/guestfs.sh"
 old=$scratch/old
 mount_point() {
 	lab exec "$via" env LIBGUESTFS_PATH="$appliance" LIBGUESTFS_BACKEND_SETTINGS=force_tcg \
