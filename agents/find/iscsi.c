@@ -84,7 +84,7 @@ static int describe_unit(const struct search *search, Wire__SeenLun *seen)
 static void tell_unit(const struct search *search, const json_t *target)
 {
 	static const char *const keys[] = { "wwid",    "size_mib", "vendor",         "model",
-					    "content", "what",     "no_reservations" };
+					    "content", "what",     "no_reservations", "volume" };
 	_cleanup_(wire_freep) Wire__SeenLun *seen = wire_new(&wire__seen_lun__descriptor);
 	int r = describe_unit(search, seen);
 	json_auto_t *all = NULL;

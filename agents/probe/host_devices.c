@@ -145,7 +145,12 @@ static const char *use_of(const struct machine *machine, const char *directory)
 {
 	_cleanup_(freep) char *real = realpath(directory, NULL);
 	_cleanup_(freep) char *boot_vga = attribute_of(directory, "boot_vga");
-	const char *text = strcmp(boot_vga, "1") == 0 ? "it shows the node's console" : "", *path;
+	/* Virtual functions lie beside their device in sysfs, and end when it is passed through. */
+	_cleanup_(freep) char *functions = attribute_of(directory, "sriov_numvfs");
+	const char *text = strcmp(boot_vga, "1") == 0	      ? "it shows the node's console"
+			   : strtoul(functions, NULL, 10) > 0 ? "it provides virtual functions"
+							      : "";
+	const char *path;
 	json_int_t most = 0;
 	json_t *use;
 

@@ -138,7 +138,8 @@ static bool await_shutdown(struct ctl *ctl, const json_t *node, bool is_local,
 			return CTL_REFUSE(ret_error, "failed", "the shutdown of %s was cancelled "
 					  "or replaced: see clusterctl node list", name);
 		if (field_is(run, "state", "done") ||
-		    (is_local && field_is(turn, "step", "rebooting")))
+		    (is_local && field_is(turn, "step", "rebooting") &&
+		     field_number(turn, "tries")))
 			return true;
 		if (ctl->end_ms && clock_ms() + 2 * LOOK_MS >= ctl->end_ms) {
 			*ret_error = ctl_error_make(EXIT_UNKNOWN, "timeout",

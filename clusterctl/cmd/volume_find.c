@@ -137,32 +137,53 @@ static void search_server(const struct cli_call *call, struct storage_search *fo
 
 /* ---------------------------------------------------------------- who uses it */
 
+/* A disk is the LUN, or a partition of it. */
+static bool has_lun(const json_t *hardware, const char *wwid)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach(json_object_get(hardware, "disks"), i, disk) {
+		const char *name = strrchr(field_text(disk, "source"), '/') ?: "/";
+		_cleanup_(freep) char *whole = mem_strdup(name + 1);
+		char *part = strstr(whole, "-part");
+
+		if (part)
+			*part = '\0';
+		if (*whole && wwid_same(whole, wwid))
+			return true;
+	}
+	return false;
+}
+
 /* A guest may own a LUN that it has not written to yet. */
 static const char *vm_with_lun(const json_t *vms, const char *wwid)
 {
-	const json_t *vm, *disk;
-	size_t i, k;
+	const json_t *vm;
+	size_t i;
 
 	json_array_foreach(vms, i, vm)
-		json_array_foreach(json_object_get(json_object_get(vm, "essence"), "disks"), k,
-				   disk) {
-			const char *name = strrchr(field_text(disk, "source"), '/');
-
-			if (name && wwid_same(name + 1, wwid))
-				return field_text(vm, "name");
-		}
+		if (has_lun(json_object_get(vm, "essence"), wwid) ||
+		    has_lun(json_object_get(vm, "live"), wwid))
+			return field_text(vm, "name");
 	return NULL;
 }
 
-static json_t *use_of_lun(const char *wwid, const json_t *volumes, const json_t *vms,
+static json_t *use_of_lun(const json_t *found, const json_t *volumes, const json_t *vms,
 			  const json_t *nodes)
 {
+	const char *wwid = field_text(found, "wwid");
 	const json_t *item, *lun;
 	size_t i, k;
 
 	json_array_foreach(volumes, i, item)
 		if (wwid_same(field_text(item, "wwid"), wwid))
 			return json_sprintf("volume %s", field_text(item, "name"));
+	json_array_foreach(volumes, i, item)
+		if (field_is(found, "content", "volume") &&
+		    field_number(found, "volume") == field_number(item, "id"))
+			return json_sprintf("a copy of volume %s, or that volume with another WWID",
+					    field_text(item, "name"));
 	if (vm_with_lun(vms, wwid))
 		return json_sprintf("a disk of VM %s", vm_with_lun(vms, wwid));
 	json_array_foreach(nodes, i, item)
@@ -189,23 +210,28 @@ static json_t *target_of_lun(const json_t *lun)
 static bool complete_luns(struct ctl *ctl, struct storage_search *found, const json_t *volumes,
 			  struct ctl_error *ret_error)
 {
-	json_auto_t *nodes = NULL, *vms = NULL;
+	json_auto_t *nodes = NULL, *all = NULL, *vms = NULL;
 	json_t *item;
 	size_t i;
 
 	if (!json_array_size(found->luns))
 		return true;
 	if (!ctl_ask_list(ctl, ctl_request("devices"), &nodes, ret_error) ||
+	    !ctl_ask_list(ctl, ctl_request("nodes"), &all, ret_error) ||
 	    !ctl_ask_list(ctl, ctl_request("vms"), &vms, ret_error))
 		return false;
-	json_array_foreach(nodes, i, item)
-		if (!field_true(item, "answered") || *field_text(item, "why"))
+	json_array_foreach(all, i, item) {
+		const json_t *answer = field_find(nodes, "node_name", field_text(item, "name"));
+
+		if ((answer || !field_true(item, "witness")) &&
+		    (!field_true(answer, "answered") || *field_text(answer, "why") ||
+		     field_number(answer, "left_out")))
 			json_array_append_new(found->problems, json_sprintf("it is not known which "
-					      "LUNs %s uses", field_text(item, "node_name")));
+					      "LUNs %s uses", field_text(item, "name")));
+	}
 	json_array_foreach(found->luns, i, item) {
 		json_object_set_new(item, "iscsi", target_of_lun(item));
-		json_object_set_new(item, "use",
-				    use_of_lun(field_text(item, "wwid"), volumes, vms, nodes));
+		json_object_set_new(item, "use", use_of_lun(item, volumes, vms, nodes));
 	}
 	return true;
 }

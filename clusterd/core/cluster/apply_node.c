@@ -252,8 +252,10 @@ void apply_node_report(struct apply *apply)
 		apply_marks_hear(apply, report->facts);
 	if (changed)
 		apply_node_changed(apply, apply->command->node);
-	if (!same_kernel)
+	if (!same_kernel) {
+		apply_maintenance_booted(apply, apply->command->node);
 		apply_stop_booted(apply, apply->command->node);
+	}
 }
 
 void apply_disk_failure(struct apply *apply)

@@ -184,6 +184,7 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 	record_text(&incident->reason, order ?: reason);
 	/* The record still has the node's state before it was lost. */
 	incident->excused = disarm_left_ms(apply->state, apply->clock_ms) != 0 ||
+			    node->shut_down ||
 			    state_node(apply->state, (uint32_t)node->id)->state ==
 				    WIRE__NODE__STATE__LEFT;
 	incident_store_new(apply, incident);
@@ -437,7 +438,8 @@ void apply_incident_away(struct apply *apply, const Wire__Node *node, const char
 
 void apply_incident_switch_on(struct apply *apply, const Wire__Node *node, const char *text)
 {
-	if (incident_of(apply->state, (uint32_t)node->id))
+	/* The last incident of a node that was shut down is about something else. */
+	if (incident_of(apply->state, (uint32_t)node->id) && !node->shut_down)
 		note_on(apply, (uint32_t)node->id);
 	else
 		apply_incident_away(apply, node, text, true);

@@ -167,6 +167,19 @@ static bool resume_run(struct apply *apply, Wire__Maintenance *run, const Wire__
 	return true;
 }
 
+/* The drain of a shutdown stops the VMs that cannot leave, which a node that stays on must not. */
+static void end_drain_of_shutdown(struct apply *apply, uint32_t id)
+{
+	Wire__Node *node = apply_edit_node(apply, id);
+
+	if (!node || !node->until_boot)
+		return;
+	node->until_boot = false;
+	apply_drain_over(apply, node, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_SHUTDOWN_CANCELLED);
+	apply_commit(apply, node);
+	apply_drain_undo(apply, id, false);
+}
+
 void apply_maintenance_cancel(struct apply *apply)
 {
 	Wire__Setting *record;
@@ -176,9 +189,22 @@ void apply_maintenance_cancel(struct apply *apply)
 	record = edit_run(apply);
 	record->maintenance->state = MAINTENANCE(CANCELLED);
 	EVENT(MSG_MAINTAIN_CANCELLED, apply->command->who);
-	for (size_t i = 0; i < record->maintenance->n_turns; i++)
-		warn_of_drained(apply, record->maintenance->turns[i]);
+	for (size_t i = 0; i < record->maintenance->n_turns; i++) {
+		const Wire__Turn *turn = record->maintenance->turns[i];
+
+		warn_of_drained(apply, turn);
+		if (record->maintenance->power_off && turn->step >= TURN(DRAINING))
+			end_drain_of_shutdown(apply, turn->node);
+	}
 	commit_run(apply, record);
+}
+
+void apply_maintenance_booted(struct apply *apply, uint32_t node)
+{
+	const Wire__Maintenance *run = maintenance_of(apply->state);
+
+	if (!maintenance_is_over(run) && run->power_off && maintenance_turn(run, node))
+		apply_maintenance_cancel(apply);
 }
 
 void apply_maintain_ask(struct apply *apply)

@@ -131,6 +131,8 @@ bool apply_has(const struct apply *apply, uint32_t feature);
 
 /* ../maintain/apply_maintenance.c: nothing if none is under way. */
 void apply_maintenance_cancel(struct apply *apply);
+/* The node has booted. A shutdown that was ordered before must not power it off again. */
+void apply_maintenance_booted(struct apply *apply, uint32_t node);
 /* The node's daemon leaves. True: that was the end of its shutdown. */
 bool apply_maintenance_leaves(struct apply *apply, uint32_t node);
 

@@ -232,8 +232,27 @@ static void test_leaves_before_its_try(void)
 	CU_ASSERT(!state_node(STATE, 3)->shut_down && incident_of(STATE, 3));
 }
 
+static void test_shutdown_ends_with_a_boot(void)
+{
+	begin_shutdown();
+	world_kill_node(world, 3);
+	world_start_node(world, 3);
+	world_settle(world, 60000);
+	CU_ASSERT_EQUAL(RUN->state, MAINTENANCE(CANCELLED));
+}
+
+static void test_cancelled_shutdown(void)
+{
+	begin_shutdown();
+	CU_ASSERT(state_node(STATE, 3)->until_boot && ASK("'what':'cancel'"));
+	CU_ASSERT(state_node(STATE, 3)->drained && !state_node(STATE, 3)->until_boot);
+	CU_ASSERT_PTR_NULL(state_node(STATE, 3)->drain);
+}
+
 UNIT_MAIN("clusterd/core/maintain/maintenance", { "turns", test_turns }, { "unsafe", test_unsafe },
 	  { "node stays away", test_node_stays_away }, { "parallel", test_parallel },
 	  { "versions", test_versions }, { "missed", test_missed },
 	  { "hook hangs", test_hook_hangs }, { "power test", test_power_test },
+	  { "a shutdown ends with a boot", test_shutdown_ends_with_a_boot },
+	  { "a cancelled shutdown", test_cancelled_shutdown },
 	  { "shutdown", test_shutdown }, { "leaves before its try", test_leaves_before_its_try })
