@@ -9,6 +9,7 @@
 #include "clusterctl/client/arguments.h"
 #include "clusterctl/client/volume.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "clusterctl/content/adoption.h"
 #include "clusterctl/content/listing.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/spec/command.h"
@@ -22,6 +23,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static json_t *request_of(const struct cli_call *call, const char *verb)
@@ -516,6 +518,24 @@ static bool disk_is_meant(const struct cli_call *call, const char *path,
 	return false;
 }
 
+/* The daemon is asked first, because its refusal names the VM that needs the file. */
+static bool disk_is_top(struct ctl *ctl, const char *path, json_t *request,
+			struct ctl_error *ret_error)
+{
+	json_auto_t *volumes = NULL, *verdict = NULL;
+	json_t *plan;
+	struct stat st;
+
+	if (cli_has(ctl->call, "size") || cli_has(ctl->call, "readonly") || stat(path, &st) < 0 ||
+	    !S_ISREG(st.st_mode))
+		return true;
+	plan = json_deep_copy(request);
+	json_object_set_new(plan, "plan", json_true());
+	return ctl_change(ctl, plan, &verdict, ret_error) &&
+	       ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error) &&
+	       content_is_top(ctl, volumes, path, ret_error);
+}
+
 static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 {
 	struct ctl_error error = { 0 };
@@ -527,6 +547,10 @@ static int disk_add_file(struct ctl *ctl, const struct cli_call *call)
 	    !disk_prepare_file(ctl, call, path, format, &error))
 		return ctl_fail(ctl, &error);
 	request = disk_request(call, path, format);
+	if (!disk_is_top(ctl, path, request, &error)) {
+		json_decref(request);
+		return ctl_fail(ctl, &error);
+	}
 	if (cli_has(call, "size")) {
 		_cleanup_(freep) char *home = directory_of_disk(path);
 		bool is_thin = cli_has(call, "thin") || discard_suits_unreserved(home);

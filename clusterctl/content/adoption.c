@@ -134,3 +134,17 @@ bool content_may_adopt(struct ctl *ctl, const json_t *volumes, const struct argv
 			 json_string_value(json_array_get(users.doubts, 0)));
 	return ok;
 }
+
+bool content_is_top(struct ctl *ctl, const json_t *volumes, const char *path,
+		    struct ctl_error *ret_error)
+{
+	_cleanup_(content_users_free) struct content_users users = { volumes };
+	_cleanup_(argv_free) struct argv paths = { 0 };
+	bool ok;
+
+	argv_add(&paths, path);
+	content_deadline_begin(ctl);
+	ok = content_users_find(&users, ctl, ret_error) && are_tops(&users, &paths, ret_error);
+	content_deadline_end();
+	return ok;
+}

@@ -13,5 +13,8 @@
 /* Whether a new VM may write to all of these files. It warns of what it cannot know. */
 bool content_may_adopt(struct ctl *ctl, const json_t *volumes, const struct argv *paths,
 		       struct ctl_error *ret_error);
+/* Only the part that the daemon cannot check: no image on a volume is built on this file. */
+bool content_is_top(struct ctl *ctl, const json_t *volumes, const char *path,
+		    struct ctl_error *ret_error);
 
 #endif

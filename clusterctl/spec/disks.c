@@ -6,6 +6,7 @@
 #include "api/vm_spec.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/content/adoption.h"
 #include "clusterctl/spec/plan.h"
 #include "clusterctl/vm/cd_image.h"
 #include "clusterctl/vm/file_type.h"
@@ -133,7 +134,8 @@ static bool disk_choose_file(struct spec_plan *plan, const json_t *entry,
 	     !field_is(disk->volume, "name", field_text(entry, "volume"))))
 		return CTL_BLAME(ret_error, "file", "%s is a %s image on %s: leave out volume and "
 				 "format", word, disk->format, field_text(disk->volume, "name"));
-	return true;
+	return field_true(entry, "readonly") || disk->is_device ||
+	       content_is_top(plan->import.ctl, plan->import.volumes, path, ret_error);
 }
 
 /* ---------------------------------------------------------------- new disks */

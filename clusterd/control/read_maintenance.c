@@ -28,6 +28,7 @@ static const struct view_field turn_fields[] = {
 	{ "reason", TEXT, "why that step has failed; else `\"\"`" },
 	{ "waits_for", NUMBER, "the operation of a job that the node waits for; 0: none",
 	  turn_awaited_job },
+	{ "tries", NUMBER, "how often the node has begun that step" },
 	{ "was_drained", BOOLEAN, "the node was already drained, and stays drained" },
 	{ 0 },
 };

@@ -24,6 +24,12 @@ refused 1 'the same file' add_small again --disk "$top" --disk /clusterstorage/l
 on_node sh -ec "mkdir /clusterstorage/far; truncate -s 4M /clusterstorage/far/lone.raw
 	qemu-img create -q -f qcow2 -F raw -b /clusterstorage/far/lone.raw /clusterstorage/child.qcow2"
 refused 1 'child.qcow2 is built on' add_small again --disk /clusterstorage/far/lone.raw --plan
+guests+=(host)
+done_ add_small host --disk shared:4M
+refused 1 'child.qcow2 is built on' ctl vm disk add host /clusterstorage/far/lone.raw --format raw
+echo '{"spec": {"disks": [{"target": "vda"}, {"file": "/clusterstorage/far/lone.raw"}]}}' >"$scratch/spec.json"
+refused 1 'child.qcow2 is built on' ctl vm apply host "$scratch/spec.json"
+done_ ctl vm remove host --with-disks --yes
 
 note "the command of volume vms; its VM has not run yet, so no record has its backing files"
 command=$(ctl volume vms shared | grep 'vm add gone ') || fail "volume vms offers no VM"

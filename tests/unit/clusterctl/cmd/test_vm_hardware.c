@@ -129,7 +129,9 @@ static void test_files(void)
 					  .err = "already exists" });
 	fake_daemon_play(&(struct scene){
 		.line = odd,
-		.script = { { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
+		.script = { { "{\"do\":\"vm-disk-add\",\"plan\":true}", SAYS("") }, NO_VOLUMES,
+			    { "{\"do\":\"vms\"}", { OK("[]") } },
+			    { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
 		.err = "done\n" });
 	CU_ASSERT_EQUAL(access(raw, F_OK), 0);
 	unlink(raw);
