@@ -104,6 +104,7 @@ include frontends/screen/local.mk
 include frontends/gate/local.mk
 include frontends/ansible/local.mk
 include frontends/console/local.mk
+include frontends/shell/local.mk
 include sql/local.mk
 include tests/next/local.mk
 include tests/local.mk

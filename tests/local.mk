@@ -39,6 +39,7 @@ check_LIBRARIES += %D%/unit/libunit.a
 
 check_PROGRAMS = $(unit_tests)
 LDADD = %D%/unit/libunit.a clusterd/libclusterd.a clusterd/core/libcore.a validate/probe/libprobe.a \
+	frontends/shell/libshell.a \
 	clusterctl/libclusterctl.a lib/join/driver/libjoindriver.a agents/libagents.a frontends/screen/libscreen.a lib/api/libapi.a \
 	migrate/libvirt/libmigratelibvirt.a csv/driver/libcsvdriver.a csv/storage/libstorage.a \
 	backup/peer/libpeer.a backup/libbackup.a lib/process/libprocess.a \

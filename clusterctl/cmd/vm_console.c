@@ -12,6 +12,7 @@
 #include "clusterctl/vm/guest_stream.h"
 #include "clusterctl/vm/location.h"
 #include "conf/conf.h"
+#include "conf/shell_groups.h"
 #include "process/clock.h"
 
 #include <errno.h>
@@ -215,6 +216,13 @@ static int connect_terminal(struct session *session)
 	struct ctl_error error = { 0 };
 	struct console *console = NULL;
 
+	/* libvirt knows no grants, and its own rules may admit a confined user to every VM. */
+	if (getenv(CONFINED_VARIABLE)) {
+		error = ctl_error_make(EXIT_FAILED, "not-ready",
+				       "this clusterd is too old to open a console: upgrade it");
+		return connect_by_daemon(session, &error) ? EXIT_OK
+							  : ctl_fail(session->ctl, &error);
+	}
 	if (open_once(session, &console, &error))
 		return console_session_run(session, console);
 	if (session->refused && geteuid() != 0 && connect_by_daemon(session, &error))

@@ -9,6 +9,8 @@ noinst_LIBRARIES += %D%/libconf.a
 %C%_libconf_a_SOURCES = \
 	%D%/conf.c \
 	%D%/conf.h \
+	%D%/shell_groups.c \
+	%D%/shell_groups.h \
 	%D%/state_file.c \
 	%D%/state_file.h
 unit_tests += tests/unit/conf/test_conf
