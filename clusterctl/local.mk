@@ -419,6 +419,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/validate/report_html.c \
 	%D%/validate/report_text.c \
 	%D%/validate/reservation_test.c \
+	%D%/validate/scoped_shell.c \
+	%D%/validate/scoped_shell.h \
 	%D%/validate/reservation_test.h \
 	%D%/vm/clone/cloud_config.c \
 	%D%/vm/clone/cloud_config.h \
@@ -561,6 +563,7 @@ unit_tests += \
 	tests/unit/clusterctl/cmd/test_vm_hardware \
 	tests/unit/clusterctl/test_run_each \
 	tests/unit/clusterctl/validate/test_fence_owner \
+	tests/unit/clusterctl/validate/test_scoped_shell \
 	tests/unit/clusterctl/join/test_precheck \
 	tests/unit/clusterctl/vm/test_image_info \
 	tests/unit/clusterctl/import/test_import \

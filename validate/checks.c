@@ -147,6 +147,24 @@ const struct check checks[] = {
 			  "all nodes.",
 		.judge = judge_same, .finding = "security", .level = CHECK_WARN,
 	},
+	{
+		.id = "system.directory",
+		.title = "only chosen users of a directory may log in",
+		.why = "Everybody who can log in has a session on a hypervisor, and by default "
+		       "reads the cluster's state.",
+		.remedy = "Set access_provider = simple and simple_allow_groups in sssd.conf "
+			  "(directory.md).",
+		.judge = judge_trouble, .finding = "directory", .level = CHECK_WARN,
+	},
+	{
+		.id = "system.scoped-shell",
+		.title = "users with rights for some VMs get no shell",
+		.why = "With a shell, a user can run programs on a hypervisor, and reach its "
+		       "storage and management networks.",
+		.remedy = "Confine these users to the web page on each node, as directory.md "
+			  "describes.",
+		.judge = judge_trouble, .finding = "scoped-shell", .level = CHECK_WARN,
+	},
 
 	{
 		.id = "inventory.architecture",

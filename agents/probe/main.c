@@ -154,6 +154,7 @@ static void probes_run(const struct probe_place *place, const Wire__Survey *surv
 		probe_bridges(place, findings);
 		probe_power(place, findings);
 		probe_disk(place, findings);
+		probe_logins(place, findings);
 	}
 }
 

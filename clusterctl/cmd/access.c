@@ -11,6 +11,7 @@
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
+#include "clusterctl/validate/scoped_shell.h"
 #include "wire/grantee.h"
 
 /* For free(). */
@@ -79,6 +80,8 @@ int cmd_access_grant(struct ctl *ctl, const struct cli_call *call)
 	if (!tag)
 		return ctl_fail(ctl, &error);
 	warn_of_unknown_name(change.name);
+	if (*tag && grantee_is_valid(change.name))
+		scoped_shell_warn(ctl, change.name);
 	return change_command(ctl, "grant_set",
 			      json_pack("{s:{s:s,s:s,s:s}}", "grant", "who", change.name, "role",
 					cli_word(call, 1), "tag", tag), &change);

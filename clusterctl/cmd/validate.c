@@ -27,6 +27,7 @@ static const struct {
 } questions[] = {
 	{ "settings", "system network", offsetof(struct facts_sources, settings) },
 	{ "vms", "system cpu", offsetof(struct facts_sources, vms) },
+	{ "grants", "system", offsetof(struct facts_sources, grants) },
 	{ "hosts", "system inventory fencing", offsetof(struct facts_sources, hosts) },
 	{ "links", "network", offsetof(struct facts_sources, links) },
 	{ "ports", "network", offsetof(struct facts_sources, ports) },

@@ -9,12 +9,14 @@
 #include "base/mem.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/validate/fence_owner.h"
+#include "clusterctl/validate/scoped_shell.h"
 #include "messages/released.h"
 
 void facts_sources_free(struct facts_sources *sources)
 {
 	json_decref(sources->nodes);
 	json_decref(sources->settings);
+	json_decref(sources->grants);
 	json_decref(sources->vms);
 	json_decref(sources->hosts);
 	json_decref(sources->links);
@@ -390,9 +392,11 @@ static void add_node_facts(const struct facts_sources *sources, const json_t *no
 	if (sources->hosts)
 		add_answer(node, record_of(sources->hosts, "node_name", name), &ret->findings);
 	/* Old facts of an absent node cannot be compared with those of the others. */
+	if (field_true(node, "member"))
+		add_findings(record_of(sources->hosts, "node_name", name), &ret->findings);
+	scoped_shell_add_facts(sources->grants, &ret->findings);
 	if (!field_true(node, "member"))
 		return;
-	add_findings(record_of(sources->hosts, "node_name", name), &ret->findings);
 	add_links(sources->nodes, record_of(sources->links, "node_name", name), &ret->findings);
 	add_findings(record_of(sources->ports, "node_name", name), &ret->findings);
 	add_findings(record_of(sources->speed, "node_name", name), &ret->findings);

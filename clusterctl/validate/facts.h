@@ -14,7 +14,7 @@
 /* Lists as the daemon has them, by their verbs; NULL: it was not asked. */
 struct facts_sources {
 	json_t *nodes, *vms, *hosts, *links, *ports, *echo, *speed, *cpu, *reach, *volumes, *fences;
-	json_t *settings;
+	json_t *settings, *grants;
 	json_t *devices; /* what each node sees of LUNs */
 	const char *lun; /* that was tried out; NULL: none */
 	json_t *pairs;   /* of nodes that did so (clusterctl/validate/reservation_test.h) */

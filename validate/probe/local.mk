@@ -8,6 +8,8 @@ noinst_LIBRARIES += %D%/libprobe.a
 %C%_libprobe_a_SOURCES = \
 	%D%/adapter.c \
 	%D%/address.h \
+	%D%/directory.c \
+	%D%/directory.h \
 	%D%/disk.c \
 	%D%/dns.c \
 	%D%/duplicate_address.c \
@@ -15,6 +17,7 @@ noinst_LIBRARIES += %D%/libprobe.a
 	%D%/files.h \
 	%D%/hardware.c \
 	%D%/links.c \
+	%D%/logins.c \
 	%D%/ping.c \
 	%D%/ports.c \
 	%D%/power.c \
@@ -24,4 +27,4 @@ noinst_LIBRARIES += %D%/libprobe.a
 	%D%/tcp_syn.h \
 	%D%/throughput.c
 unit_tests += tests/unit/validate/probe/test_tcp_syn tests/unit/validate/probe/test_probe \
-	tests/unit/validate/probe/test_throughput
+	tests/unit/validate/probe/test_throughput tests/unit/validate/probe/test_logins

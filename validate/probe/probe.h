@@ -29,6 +29,8 @@ void probe_adapters(const struct probe_place *place, struct findings *findings);
 void probe_power(const struct probe_place *place, struct findings *findings);
 /* One of them, from what ipmitool says of a channel; false: that has none. For tests. */
 bool probe_bmc_address(const char *answer, struct findings *findings);
+/* Reports who may log in, and who gets a shell. A directory that hangs costs 3 s at most. */
+void probe_logins(const struct probe_place *place, struct findings *findings);
 /* Where guests are led to by them. */
 void probe_bridges(const struct probe_place *place, struct findings *findings);
 /*
