@@ -41,6 +41,7 @@ dist_doc_DATA += %D%/partial-failures.md
 dist_doc_DATA += %D%/templates.md %D%/vm-snapshots.md %D%/disk-move.md %D%/guest-states.md %D%/windows.md
 dist_doc_DATA += %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md %D%/vault.md %D%/second-site.md
 dist_doc_DATA += %D%/console.md %D%/operations.md %D%/monitoring.md %D%/api.md %D%/validate.md %D%/security.md
+dist_doc_DATA += %D%/directory.md
 dist_doc_DATA += %D%/access.md
 dist_doc_DATA += %D%/overlaps.md
 dist_doc_DATA += %D%/large-clusters.md %D%/planning.md
