@@ -35,23 +35,36 @@ const sessions = [];
 const browser = await require("playwright-core").chromium.launch({ executablePath: "/usr/bin/chromium",
   args: ["--disable-gpu", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"] });
 
-export async function serve(node, user = "root", env = {}) {
-  const port = await freePort();
-  const child = spawn(fileURLToPath(new URL("serve", import.meta.url)), [labDir, node, port, user],
-    { env: { ...process.env, ...env }, stdio: ["ignore", "inherit", "inherit"] });
-  const server = { url: `http://127.0.0.1:${port}`, stop: () => child.kill() };
+async function startServer(port, program, args, { env, stop }) {
+  const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ["ignore", "inherit", "inherit"] });
+  const server = { url: `http://127.0.0.1:${port}`, stop: stop ?? (() => child.kill()) };
   servers.push(server);
   await until("Cockpit answers", () => fetch(`${server.url}/ping`).then(answer => answer.ok, () => false));
   return server;
+}
+
+export async function serve(node, user = "root", env = {}) {
+  const port = await freePort();
+  return startServer(port, fileURLToPath(new URL("serve", import.meta.url)), [labDir, node, port, user], { env });
+}
+
+/** The node's own Cockpit, with its login. It runs in the node, and inherits a socket that listens on this machine. */
+export async function serveLogin(node) {
+  const port = await freePort();
+  const script = `echo $$ >/run/lab/cockpit.pid
+    LISTEN_PID=$$ COCKPIT_WS_PROCESS_IDLE=3600 exec /usr/lib/cockpit/cockpit-ws --no-tls >>/var/log/cockpit.log 2>&1`;
+  return startServer(port, "systemd-socket-activate",
+    ["--listen", `127.0.0.1:${port}`, "-E", "LAB_BUILD", `${labDir}/lab`, "exec", node, "sh", "-c", script],
+    { stop: () => lab(["exec", node, "sh", "-c", "kill $(cat /run/lab/cockpit.pid)"]) });
 }
 
 class Session {
   faults = [];
   sent = [];
 
-  constructor(page) {
+  constructor(page, isAlone) {
     this.page = page;
-    this.body = page.frameLocator("iframe[name$='/clusterd']").locator("body");
+    this.body = (isAlone ? page : page.frameLocator("iframe[name$='/clusterd']")).locator("body");
     this.main = this.body.locator("main");
     this.dialog = this.body.locator("[role=dialog]");
     this.tasks = this.body.locator(".tasks");
@@ -165,17 +178,22 @@ class Session {
   }
 }
 
-/** `prepare` runs in each frame before its own scripts. */
-export async function open(server, prepare = () => {}) {
+/** `prepare` runs in each frame before its own scripts. `isAlone`: the page will come without Cockpit's menu. */
+export async function visit(server, path = "/", { prepare = () => {}, isAlone = false } = {}) {
   const permissions = ["clipboard-read", "clipboard-write"];
   const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", permissions });
   await context.addInitScript(prepare);
-  const session = new Session(await context.newPage());
+  const session = new Session(await context.newPage(), isAlone);
   sessions.push(session);
   context.on("request", request => {
     if (!servers.some(one => one.url === new URL(request.url()).origin)) session.faults.push(`a request to ${request.url()}`);
   });
-  await session.page.goto(`${server.url}/clusterd`);
+  await session.page.goto(server.url + path);
+  return session;
+}
+
+export async function open(server, prepare) {
+  const session = await visit(server, "/clusterd", { prepare });
   await session.body.locator("h1:not(.loading)").waitFor();
   return session;
 }
