@@ -27,6 +27,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/cpu.h \
 	%D%/definition.c \
 	%D%/definition.h \
+	%D%/differences.c \
+	%D%/differences.h \
 	%D%/device/boot_order.c \
 	%D%/device/boot_order.h \
 	%D%/device/bus.c \
@@ -172,6 +174,7 @@ unit_tests += \
 	tests/unit/domain/test_allowed \
 	tests/unit/domain/test_arrival_options \
 	tests/unit/domain/test_compare \
+	tests/unit/domain/test_differences \
 	tests/unit/domain/test_import \
 	tests/unit/domain/test_template \
 	tests/unit/domain/test_windows \
