@@ -194,6 +194,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/node_drain.c \
 	%D%/cmd/operation.c \
 	%D%/cmd/plan.c \
+	%D%/cmd/problem.c \
 	%D%/cmd/report.c \
 	%D%/cmd/settings.c \
 	%D%/cmd/site/peer.c \

@@ -107,6 +107,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/command/command.c \
 	%D%/control/command/command.h \
 	%D%/control/command/backup.c \
+	%D%/control/command/changes.c \
 	%D%/control/command/clone.c \
 	%D%/control/command/clone.h \
 	%D%/control/command/disk.c \
@@ -139,6 +140,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/drain_progress.c \
 	%D%/control/drain_progress.h \
 	%D%/control/read_survives.c \
+	%D%/control/read_vm_history.c \
 	%D%/control/survives/outage_view.c \
 	%D%/control/survives/outage_view.h \
 	%D%/control/survives/race.c \

@@ -43,6 +43,7 @@ dist_doc_DATA += %D%/vm-backups.md %D%/vm-restore.md %D%/vm-verify.md %D%/vault.
 dist_doc_DATA += %D%/console.md %D%/operations.md %D%/monitoring.md %D%/api.md %D%/validate.md %D%/security.md
 dist_doc_DATA += %D%/directory.md
 dist_doc_DATA += %D%/access.md
+dist_doc_DATA += %D%/history.md
 dist_doc_DATA += %D%/overlaps.md
 dist_doc_DATA += %D%/large-clusters.md %D%/planning.md
 dist_doc_DATA += %D%/troubleshooting.md %D%/recovery.md %D%/disaster-recovery.md

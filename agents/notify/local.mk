@@ -17,6 +17,8 @@ noinst_LIBRARIES += %D%/libnotify.a
 	%D%/job.h \
 	%D%/lane.c \
 	%D%/lane.h \
+	%D%/lapse.c \
+	%D%/lapse.h \
 	%D%/message.c \
 	%D%/message.h \
 	%D%/quorum.c \
@@ -33,7 +35,9 @@ unit_tests += \
 	tests/unit/agents/notify/test_decide \
 	tests/unit/agents/notify/test_deliver \
 	tests/unit/agents/notify/test_lane \
+	tests/unit/agents/notify/test_lapse \
 	tests/unit/clusterd/core/outside/test_notify
 tests_unit_agents_notify_test_decide_LDADD = %D%/libnotify.a $(LDADD)
 tests_unit_agents_notify_test_deliver_LDADD = %D%/libnotify.a $(LDADD)
 tests_unit_agents_notify_test_lane_LDADD = %D%/libnotify.a $(LDADD)
+tests_unit_agents_notify_test_lapse_LDADD = %D%/libnotify.a $(LDADD)

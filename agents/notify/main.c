@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * clusterd-agent-notify SOCKET: tells people of problems and failovers (README.md). The daemon of
- * each node runs it while there is a channel.
+ * each node runs it while there is a channel or an acknowledged warning.
  */
 #include <signal.h>
 
 #include "agents/notify/decide.h"
 #include "agents/notify/lane.h"
+#include "agents/notify/lapse.h"
 #include "agents/notify/quorum.h"
 #include "api/json_field.h"
 #include "process/clock.h"
@@ -21,6 +22,7 @@ struct notifier {
 	json_t *last_of_quorum;
 	json_t *incidents; /* a long list, so it is read only when the log has grown */
 	json_int_t incidents_index;
+	json_t *missing; /* of lapse_find() */
 };
 
 /* Returns whether the outbox has a new notice. */
@@ -40,6 +42,24 @@ static bool commit_news(struct notifier *notifier, const json_t *outbox)
 	notice = decide_notice(&notifier->memory, &(struct decide_input){
 		outbox, problems, notifier->incidents, clock_ms(), clock_wall_ms() });
 	return notice && daemon_commit(&notifier->link, "notice", notice);
+}
+
+static void end_acknowledgements(struct notifier *notifier)
+{
+	json_auto_t *known = daemon_read(&notifier->link, "acknowledged");
+	json_t *ids = json_object_get(known, "ids"), *id;
+	json_auto_t *problems = NULL, *lapsed = NULL;
+	size_t i;
+
+	if (field_true(known, "leads") && json_array_size(ids))
+		problems = daemon_read(&notifier->link, "problems");
+	if (problems)
+		lapsed = lapse_find(notifier->missing, ids, problems, clock_ms());
+	else
+		json_object_clear(notifier->missing);
+	json_array_foreach(lapsed, i, id)
+		daemon_commit(&notifier->link, "acknowledgement_set",
+			      json_pack("{s:s,s:O}", "what", "lapse", "problem", id));
 }
 
 /* Removes the channel with that name (NULL: any) from the list, and returns it; or NULL. */
@@ -97,6 +117,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	notifier.link.socket = argv[1];
+	notifier.missing = json_object();
 	sigemptyset(&child);
 	sigaddset(&child, SIGCHLD);
 	signal(SIGCHLD, SIG_DFL);
@@ -105,6 +126,7 @@ int main(int argc, char **argv)
 		json_auto_t *channels = daemon_read(&notifier.link, "channels");
 		json_auto_t *outbox = daemon_read(&notifier.link, "outbox");
 
+		end_acknowledgements(&notifier);
 		if (outbox && channels)
 			step_lanes(&notifier, outbox, channels);
 		if (!field_true(outbox, "open") || !field_true(outbox, "leads") ||

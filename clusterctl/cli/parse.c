@@ -491,6 +491,9 @@ const struct cli_key cli_selection_keys[] = {
 	{ "state", "running|stopped|paused|saved|failed|unmanaged|template", "VMs in this state" },
 	{ "node", "NODE,...", "VMs on one of these nodes", CLI_NODE },
 	{ "name", "PATTERN,...", "VMs with a matching name", CLI_VM },
+	{ "mac", "PATTERN,...", "VMs with a card that has a matching MAC address" },
+	{ "ip", "PATTERN,...", "VMs whose guest reports a matching IP address" },
+	{ "note", "TEXT,...", "VMs whose notes contain one of these texts" },
 	{ 0 },
 };
 
@@ -500,8 +503,10 @@ static bool begins_with_selection(const struct cli_call *call)
 	const char *value;
 	char key[KEY_MAX];
 
+	/* In "vm nic set mac=ADDRESS web1", the key is the command's own. */
 	return call->words_n && call->command->args[0].kind == CLI_VM &&
-	       cli_split(call->words[0], key, sizeof(key), &value) && cli_key(&selection, key);
+	       cli_split(call->words[0], key, sizeof(key), &value) && cli_key(&selection, key) &&
+	       !cli_key(call->command, key);
 }
 
 /* "ha=yes web1": the name comes first, and is the only word that is no KEY=VALUE. */

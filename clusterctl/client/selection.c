@@ -13,6 +13,8 @@
 
 #define WILDCARDS "*?["
 
+enum { MAC_DIGITS = 12 };
+
 static const char *const states[] = {
 	"running", "stopped", "paused",	   "starting", "stopping", "migrating",
 	"saving",  "saved",   "restoring", "failed",   "unknown",  "unmanaged",
@@ -40,6 +42,46 @@ static bool matches_tag(const json_t *vm, const char *pattern)
 		if (json_is_string(tag) && fnmatch(pattern, json_string_value(tag), 0) == 0)
 			return true;
 	return false;
+}
+
+static bool any_matches(const json_t *list, const char *field, const char *pattern)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(list, i, item)
+		if (fnmatch(pattern, field_text(item, field), FNM_CASEFOLD) == 0)
+			return true;
+	return false;
+}
+
+/* Switches and Windows write MAC addresses as 5254.00ab.cdef and 52-54-00-AB-CD-EF. */
+static bool matches_mac(const json_t *vm, const char *pattern)
+{
+	_cleanup_(buf_free) struct buf digits = { 0 }, usual = { 0 };
+
+	for (const char *at = pattern; *at; at++)
+		if (!strchr(":-.", *at))
+			buf_append_byte(&digits, (uint8_t)*at);
+	if (digits.len == MAC_DIGITS && !strpbrk(pattern, WILDCARDS)) {
+		for (size_t i = 0; i < MAC_DIGITS; i += 2)
+			buf_printf(&usual, "%s%.2s", i ? ":" : "", buf_str(&digits) + i);
+		pattern = buf_str(&usual);
+	}
+	return any_matches(json_object_get(json_object_get(vm, "essence"), "nics"), "mac",
+			   pattern) ||
+	       any_matches(json_object_get(json_object_get(vm, "live"), "nics"), "mac", pattern);
+}
+
+static bool matches_ip(const json_t *vm, const char *pattern)
+{
+	return any_matches(json_object_get(json_object_get(vm, "guest"), "addresses"), "address",
+			   pattern);
+}
+
+static bool matches_note(const json_t *vm, const char *text)
+{
+	return strcasestr(field_text(vm, "notes"), text);
 }
 
 const char *selection_state(const json_t *vm)
@@ -125,6 +167,9 @@ static const struct condition {
 	{ "tag", matches_tag },
 	{ "state", matches_state, resolve_state },
 	{ "node", selection_is_on, resolve_node },
+	{ "mac", matches_mac },
+	{ "ip", matches_ip },
+	{ "note", matches_note },
 };
 
 /* ---- the whole ---- */

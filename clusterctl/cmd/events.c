@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* events: what happened, and with --follow what happens. */
+/* events and vm history: what happened, and with --follow what happens. */
+#include "api/event_export.h"
 #include "api/json_field.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/show.h"
@@ -24,14 +26,42 @@ static enum table_tone tone_of(const json_t *event)
 	return field_is(event, "severity", "warning") ? TABLE_WARN : TABLE_PLAIN;
 }
 
+/* Most texts name their user themselves. The caller frees the result. */
+static char *text_with_user(const json_t *event)
+{
+	const char *text = field_text(event, "text"), *who = field_text(event, "who");
+
+	return strstr(text, who) ? mem_strdup(text) : mem_printf("%s (by %s)", text, who);
+}
+
+/* The caller frees the result. */
+static char *line_of_change(const json_t *change)
+{
+	_cleanup_(buf_free) struct buf line = { 0 };
+
+	buf_append_str(&line, "  ");
+	event_say_change(change, &line);
+	return table_clean(buf_str(&line));
+}
+
 static void row_of_event(struct table *table, const json_t *event, void *context)
 {
+	_cleanup_(freep) char *words = text_with_user(event);
 	char text[SHOW_TIME_SIZE];
+	const json_t *change;
+	size_t i;
 
 	table_cell(table, show_time(text, field_number(event, "time_ms")));
 	table_cell_toned(table, tone_of(event), mark_of(event));
 	table_cell(table, field_text(event, "subject"));
-	table_cell(table, field_text(event, "text"));
+	table_cell(table, words);
+	json_array_foreach(json_object_get(event, "changes"), i, change) {
+		_cleanup_(freep) char *line = line_of_change(change);
+
+		for (int column = 0; column < 3; column++)
+			table_cell(table, " ");
+		table_cell(table, line);
+	}
 }
 
 /* ---- following ---- */
@@ -46,8 +76,10 @@ struct follow {
 static int print_event(struct follow *follow, json_t *event)
 {
 	_cleanup_(freep) char *subject = table_clean(field_text(event, "subject"));
-	_cleanup_(freep) char *words = table_clean(field_text(event, "text"));
+	_cleanup_(freep) char *said = text_with_user(event), *words = table_clean(said);
 	char text[SHOW_TIME_SIZE];
+	const json_t *change;
+	size_t i;
 
 	if (field_number(event, "id") > follow->last)
 		follow->last = field_number(event, "id");
@@ -57,6 +89,11 @@ static int print_event(struct follow *follow, json_t *event)
 	} else {
 		printf("%s  %-5s  %-16s  %s\n", show_time(text, field_number(event, "time_ms")),
 		       mark_of(event), subject, words);
+		json_array_foreach(json_object_get(event, "changes"), i, change) {
+			_cleanup_(freep) char *line = line_of_change(change);
+
+			printf("%46s%s\n", "", line);
+		}
 	}
 	return fflush(stdout) == 0 ? 0 : -EPIPE;
 }
@@ -156,20 +193,44 @@ static int follow_events(struct ctl *ctl, json_int_t limit)
 	return ctl_fail(ctl, &error);
 }
 
-/* ---- events ---- */
+/* ---- lists ---- */
+
+/* Takes the request over. */
+static int list_events(struct ctl *ctl, json_t *request)
+{
+	static const char *const columns[] = { "TIME", "LEVEL", "SUBJECT", "EVENT", NULL };
+	static const struct show_list list = { .columns = columns,
+					       .row = row_of_event,
+					       .empty = "There are no events yet.",
+					       .undated = true };
+	_cleanup_(buf_free) struct buf csv = { 0 };
+	struct ctl_error error = { 0 };
+	json_auto_t *events = NULL;
+
+	if (!ctl_ask_list(ctl, request, &events, &error))
+		return ctl_fail(ctl, &error);
+	if (!cli_has(ctl->call, "csv"))
+		return show_records(ctl, &list, events);
+	show_say_as_of(ctl);
+	events_write_csv(events, &csv);
+	fputs(buf_str(&csv), stdout);
+	return EXIT_OK;
+}
+
+static bool format_is_clear(const struct ctl *ctl, struct ctl_error *ret_error)
+{
+	if (!cli_has(ctl->call, "csv") || (!ctl->json && !cli_has(ctl->call, "follow")))
+		return true;
+	*ret_error = ctl_error_input(EXIT_USAGE, "--csv", "--csv cannot be combined with %s",
+				     ctl->json ? "--json" : "--follow");
+	return false;
+}
 
 int cmd_events(struct ctl *ctl, const struct cli_call *call)
 {
-	static const char *const columns[] = { "TIME", "LEVEL", "SUBJECT", "EVENT", NULL };
-	struct show_list list = { .columns = columns,
-				  .row = row_of_event,
-				  .empty = "There are no events yet.",
-				  .undated = true };
 	const char *given = cli_value(call, "limit");
 	struct ctl_error error = { 0 };
 	uint64_t limit = DEFAULT_LIMIT;
-	json_t *events = NULL;
-	int exit;
 
 	if (given && text_parse_uint(given, 1, LIMIT_MAX, &limit) < 0) {
 		error = ctl_error_input(EXIT_USAGE, "--limit",
@@ -177,12 +238,19 @@ int cmd_events(struct ctl *ctl, const struct cli_call *call)
 					LIMIT_MAX);
 		return ctl_fail(ctl, &error);
 	}
+	if (!format_is_clear(ctl, &error))
+		return ctl_fail(ctl, &error);
 	if (cli_has(call, "follow"))
 		return follow_events(ctl, (json_int_t)limit);
-	if (!ctl_ask_list(ctl, json_pack("{s:s,s:I}", "do", "events", "limit", (json_int_t)limit),
-			  &events, &error))
+	return list_events(ctl, json_pack("{s:s,s:I}", "do", "events", "limit", (json_int_t)limit));
+}
+
+int cmd_vm_history(struct ctl *ctl, const struct cli_call *call)
+{
+	struct ctl_error error = { 0 };
+
+	if (!format_is_clear(ctl, &error))
 		return ctl_fail(ctl, &error);
-	exit = show_records(ctl, &list, events);
-	json_decref(events);
-	return exit;
+	return list_events(ctl,
+			   json_pack("{s:s,s:s}", "do", "vm-history", "name", cli_word(call, 0)));
 }

@@ -2,6 +2,7 @@
 /* status: all of it at a glance, with the exits of a monitoring plugin. */
 #include "api/health.h"
 #include "api/json_field.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
@@ -160,15 +161,17 @@ static void print_causes(struct ctl *ctl, const struct health *health)
 {
 	_cleanup_(table_freep) struct table *table = table_new_plain(2);
 	const json_t *cause;
-	size_t i;
+	size_t i, open = 0;
 
+	json_array_foreach(health->causes, i, cause)
+		open += !json_object_get(cause, "acknowledged");
 	/* A single cause is in the first line already. */
-	if (json_array_size(health->causes) <= 1)
+	if (open <= 1)
 		return;
 	json_array_foreach(health->causes, i, cause) {
 		bool critical = field_is(cause, "level", "critical");
 
-		if (i == CAUSES_SHOWN)
+		if (i == CAUSES_SHOWN || i == open)
 			break;
 		table_cell_toned(table, critical ? TABLE_BAD : TABLE_WARN,
 				 field_text(cause, "level"));
@@ -176,8 +179,35 @@ static void print_causes(struct ctl *ctl, const struct health *health)
 	}
 	printf("\n");
 	table_write(table, stdout, ctl->colour);
-	if (json_array_size(health->causes) > CAUSES_SHOWN)
-		printf("… and %zu more\n", json_array_size(health->causes) - CAUSES_SHOWN);
+	if (open > CAUSES_SHOWN)
+		printf("… and %zu more\n", open - CAUSES_SHOWN);
+}
+
+static void print_acknowledged(const struct health *health)
+{
+	const json_t *cause;
+	size_t i;
+
+	json_array_foreach(health->causes, i, cause) {
+		_cleanup_(freep) char *known = show_acknowledgement(cause);
+		_cleanup_(freep) char *head = table_clean(known);
+		_cleanup_(freep) char *text = table_clean(field_text(cause, "text"));
+
+		if (*known)
+			printf("\nacknowledged %s\n  %s\n", head, text);
+	}
+}
+
+/* If all warnings are acknowledged, the first line only counts them. */
+static void ignore_acknowledged(struct health *health)
+{
+	size_t n = json_array_size(health->causes);
+
+	if (health_level_unacknowledged(health) == health->level)
+		return;
+	health->level = health_level_unacknowledged(health);
+	free(health->line);
+	health->line = mem_printf("OK: %zu acknowledged warning%s", n, n == 1 ? "" : "s");
 }
 
 static void print_operations(struct ctl *ctl, const json_t *operations)
@@ -228,6 +258,8 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 	int exit;
 
 	health_judge(sources->status, sources->nodes, sources->vms, sources->volumes, &health);
+	if (cli_has(ctl->call, "ignore-acknowledged"))
+		ignore_acknowledged(&health);
 	exit = (int)health.level;
 	if (ctl->json) {
 		json_object_set_new(sources->status, "health",
@@ -250,6 +282,7 @@ static int print_status(struct ctl *ctl, const struct sources *sources)
 		print_vms(sources->status);
 		print_nodes(ctl, sources->nodes);
 		print_causes(ctl, &health);
+		print_acknowledged(&health);
 		print_operations(ctl, json_object_get(sources->status, "operations"));
 	}
 	health_free(&health);

@@ -8,16 +8,19 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "api/json_field.h"
 #include "base/argv.h"
+#include "base/digest.h"
 #include "base/mem.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/content/deadline.h"
 #include "clusterctl/content/removal.h"
 #include "clusterctl/report/change.h"
+#include "clusterctl/spec/read.h"
 #include "clusterctl/vm/definition.h"
 #include "clusterctl/vm/lvm_disk.h"
 #include "clusterctl/vm/vm_directory.h"
@@ -321,16 +324,52 @@ static int remove_files(struct ctl *ctl, const struct removal *removal)
 	return exit;
 }
 
-static int remove_vm(struct ctl *ctl, const struct cli_call *call, bool with_disks)
+static int remove_vm(struct ctl *ctl, const struct cli_call *call, json_t *revision,
+		     bool with_disks)
 {
 	struct change change = { .name = cli_word(call, 0),
 				 .done = with_disks ? "%s is removed"
 						    : "%s is removed; its disks are kept" };
 
-	return change_command(ctl, "vm_remove",
-			      json_pack("{s:s,s:b,s:b}", "name", change.name, "force",
-					cli_has(call, "force"), "with_disks", with_disks),
-			      &change);
+	return change_run(ctl,
+			  json_pack("{s:s,s:O*,s:{s:{s:s,s:b,s:b}}}", "do", "command", "revision",
+				    revision, "command", "vm_remove", "name", change.name, "force",
+				    cli_has(call, "force"), "with_disks", with_disks),
+			  &change);
+}
+
+/* A VM has two ETags: that of its spec, and the digest that comes with its definition. */
+static bool has_etag(struct ctl *ctl, const json_t *record, const char *etag,
+		     struct ctl_error *ret_error)
+{
+	const char *xml = field_text(record, "xml");
+	_cleanup_(freep) char *digest = mem_printf("0x%016" PRIx64, digest_bytes(xml, strlen(xml)));
+	json_auto_t *volumes = NULL, *nodes = NULL, *files = json_object(), *vm = NULL;
+
+	if (strcmp(etag, digest) == 0)
+		return true;
+	if (ctl_ask_list(ctl, ctl_request("volumes"), &volumes, ret_error) &&
+	    ctl_ask_list(ctl, ctl_request("nodes"), &nodes, ret_error))
+		vm = spec_read_vm(&(struct spec_source){ record, volumes, nodes, files },
+				  ret_error);
+	return vm && (field_is(vm, "etag", etag) ||
+		      CTL_REFUSE(ret_error, "stale",
+				 "%s has changed since it was read, so it was not removed: read it "
+				 "again", field_text(record, "name")));
+}
+
+/* The revision is of the very record that has the ETag, and the cluster compares it again. */
+static bool check_etag(struct ctl *ctl, const struct cli_call *call, json_t **ret_revision,
+		       struct ctl_error *ret_error)
+{
+	json_auto_t *record = NULL;
+
+	if (!ctl_ask_object(ctl, json_pack("{s:s,s:s}", "do", "vm", "name", cli_word(call, 0)),
+			    &record, ret_error) ||
+	    !has_etag(ctl, record, cli_value(call, "if-match"), ret_error))
+		return false;
+	*ret_revision = json_string(field_text(record, "revision"));
+	return true;
 }
 
 /* The disks of a VM, read before its removal loses them. "" if the daemon does not report them. */
@@ -355,10 +394,10 @@ static char *disks_of(struct ctl *ctl, const char *name)
 	return buf_steal_str(&paths);
 }
 
-static int remove_alone(struct ctl *ctl, const struct cli_call *call)
+static int remove_alone(struct ctl *ctl, const struct cli_call *call, json_t *revision)
 {
 	_cleanup_(freep) char *disks = disks_of(ctl, cli_word(call, 0));
-	int exit = remove_vm(ctl, call, false);
+	int exit = remove_vm(ctl, call, revision, false);
 
 	if (exit == EXIT_OK && *disks && cli_has(call, "plan"))
 		ctl_say_as(SEVERITY_DETAIL, "These disks would be kept: %s", disks);
@@ -371,10 +410,13 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(removal_free) struct removal removal = { 0 };
 	struct ctl_error error = { 0 };
+	json_auto_t *revision = NULL;
 	int exit;
 
+	if (cli_has(call, "if-match") && !check_etag(ctl, call, &revision, &error))
+		return ctl_fail(ctl, &error);
 	if (!cli_has(call, "with-disks"))
-		return remove_alone(ctl, call);
+		return remove_alone(ctl, call, revision);
 	if (cli_has(call, "force")) {
 		error = ctl_error_make(
 			EXIT_USAGE, "invalid",
@@ -385,7 +427,7 @@ int cmd_vm_remove(struct ctl *ctl, const struct cli_call *call)
 	if (!removal_collect(ctl, cli_word(call, 0), &removal, &error) ||
 	    !are_here(&removal, &error) || !are_unneeded(ctl, &removal, &error))
 		return ctl_fail(ctl, &error);
-	exit = remove_vm(ctl, call, true);
+	exit = remove_vm(ctl, call, revision, true);
 	if (exit != EXIT_OK)
 		return exit;
 	if (!cli_has(call, "plan"))

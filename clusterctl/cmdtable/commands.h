@@ -66,7 +66,8 @@ command_fn cmd_survives;
 int status_fail(struct ctl *ctl, struct ctl_error *error);
 command_fn cmd_balance_status, cmd_balance_pause, cmd_balance_resume;
 command_fn cmd_why_vm, cmd_why_not, cmd_snapshot;
-command_fn cmd_events, cmd_report;
+command_fn cmd_events, cmd_vm_history, cmd_report;
+command_fn cmd_problem_list, cmd_problem_acknowledge, cmd_problem_reopen;
 command_fn cmd_help, cmd_complete;
 
 int cmd_maintain_start(struct ctl *ctl, const struct cli_call *call);

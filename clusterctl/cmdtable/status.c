@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of the commands clusterctl status, events, report and operation. */
+/* The table of the commands clusterctl status, problem, events, report and operation. */
 #include "clusterctl/cmdtable/pages.h"
 
 static const struct cli_command commands[] = {
 	{
 		.words = "status",
 		.role = ROLE_READER,
-		.options = { { "nagios", NULL,
-			       "print only the first line, with performance data" } },
+		.options = {
+			{ "nagios", NULL, "print only the first line, with performance data" },
+			{ "ignore-acknowledged", NULL,
+			  "report OK if all problems are acknowledged warnings" },
+		},
 		.run = cmd_status,
 		.brief = "show whether the cluster is healthy",
 		.help = "Summarizes the cluster's health in one line, then lists the problems and "
@@ -17,15 +20,48 @@ static const struct cli_command commands[] = {
 		.example = "  clusterctl status",
 	},
 	{
+		.words = "problem list",
+		.role = ROLE_READER,
+		.run = cmd_problem_list,
+		.brief = "list the current problems with their ids",
+		.help = "Lists the problems that status reports, with the id of each. Acknowledged "
+			"warnings come last, with who acknowledged them, when and why.",
+		.example = "  clusterctl problem list",
+	},
+	{
+		.words = "problem acknowledge",
+		.args = { { "ID", CLI_TEXT, CLI_ONE } },
+		.options = { { "reason", "TEXT", "a note for other administrators" } },
+		.flags = CLI_CHANGES,
+		.run = cmd_problem_acknowledge,
+		.brief = "set a known warning apart",
+		.help = "Marks a warning as known. It stays visible below the other problems, with "
+			"your name and the time. It is shown as new again if it changes, or if it "
+			"ends and comes back. A critical problem cannot be acknowledged.",
+		.example = "  clusterctl problem acknowledge 3fa9c210 --reason 'disk is on order'",
+	},
+	{
+		.words = "problem reopen",
+		.args = { { "ID", CLI_TEXT, CLI_ONE } },
+		.flags = CLI_CHANGES,
+		.run = cmd_problem_reopen,
+		.brief = "withdraw the acknowledgement of a warning",
+		.help = "Shows an acknowledged warning among the other problems again.",
+		.example = "  clusterctl problem reopen 3fa9c210",
+	},
+	{
 		.words = "events",
 		.role = ROLE_READER,
 		.options = {
 			{ "follow", NULL, "show each new event, until Ctrl-C" },
 			{ "limit", "N", "number of events to show (default 50)" },
+			{ "csv", NULL, "print CSV for a spreadsheet" },
 		},
 		.run = cmd_events,
 		.brief = "show what happened, and why",
-		.help = "Shows the most recent events in chronological order.",
+		.help = "Shows the most recent events in chronological order, with the user and "
+			"the old and new values of each change. For all events of one VM, use vm "
+			"history.",
 		.example = "  clusterctl events --follow",
 	},
 	{

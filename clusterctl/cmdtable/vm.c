@@ -141,8 +141,10 @@ static const struct cli_command commands[] = {
 			"would start on another node if its node failed now; if not, vm show gives "
 			"the reason. For the states, see STATES in clusterctl(8). A SELECTION "
 			"looks like tag=web, node=n1,state=running, web1,web2 or 'web*'; every "
-			"command accepts one in place of a VM name.",
+			"command accepts one in place of a VM name. To search, use mac=, ip= or "
+			"note=.",
 		.example = "  clusterctl vm list tag=web\n"
+			   "  clusterctl vm list ip=192.0.2.17\n"
 			   "  clusterctl vm list --json |\n"
 			   "      jq -r '.[] | select(.protected | .applies and (.ok | not)).name'",
 	},
@@ -155,6 +157,21 @@ static const struct cli_command commands[] = {
 		.help = "Shows a VM's state and the reason for it, its disks and network cards, "
 			"and its settings.",
 		.example = "  clusterctl vm show web1",
+	},
+	{
+		.words = "vm history",
+		.role = ROLE_READER,
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.options = { { "csv", NULL, "print CSV for a spreadsheet" } },
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_history,
+		.brief = "show all events of a VM, and who changed what",
+		.help = "Shows the events of a VM since it was added, also those under earlier "
+			"names, with the user and the old and new values of each change. If older "
+			"events were dropped, the first line says so. The VM may be one of the "
+			"last 64 that were removed.",
+		.example = "  clusterctl vm history web1\n"
+			   "  clusterctl vm history web1 --csv >web1.csv",
 	},
 	{
 		.words = "vm load-history",
@@ -471,6 +488,8 @@ static const struct cli_command commands[] = {
 			{ "assume-unused", NULL,
 			  "delete them even if an image of another VM cannot be read" },
 			{ "force", NULL, "remove the VM even while it runs; requires managed=no" },
+			{ "if-match", "ETAG",
+			  "refuse if the VM has changed since vm spec printed this ETag" },
 			ONLY_PLAN,
 			NO_QUESTION,
 		},

@@ -30,6 +30,19 @@ char *show_operation_place(const json_t *operation)
 	return mem_strdup(field_text(operation, "on_name"));
 }
 
+char *show_acknowledgement(const json_t *problem)
+{
+	const json_t *known = json_object_get(problem, "acknowledged");
+	const char *reason = field_text(known, "reason");
+	char time[SHOW_TIME_SIZE];
+
+	if (!known)
+		return mem_strdup("");
+	return mem_printf("by %s at %s%s%s", field_text(known, "who"),
+			  show_time(time, field_number(known, "time_ms")), *reason ? ": " : "",
+			  reason);
+}
+
 void show_node_state(struct table *table, const json_t *node)
 {
 	const char *state = field_text(node, "state"), *text = field_text(node, "state_text");

@@ -51,6 +51,9 @@ void show_vm_load(struct table *table, const json_t *vm);
 /* Lines about what a guest says of itself, and about its hangs. */
 void show_vm_guest(struct table *table, const json_t *vm);
 
+/* Returns the user, time and reason of a problem's acknowledgement, or "". The caller frees it. */
+char *show_acknowledgement(const json_t *problem);
+
 /* The cell with the state of a node. */
 void show_node_state(struct table *table, const json_t *node);
 

@@ -152,6 +152,8 @@ static json_t *problem_of(const struct overview *overview, const json_t *cause, 
 			    "subjects", subjects, "count", (int)json_array_size(all), "since_ms",
 			    since_ms, "expected", field_true(cause, "expected"));
 	json_object_set(problem, "remedies", json_object_get(cause, "remedies"));
+	json_object_set(problem, "id", json_object_get(cause, "id"));
+	json_object_set(problem, "acknowledged", json_object_get(cause, "acknowledged"));
 	json_object_set_new(problem, "stops_patching",
 			    json_boolean(health_stops_patching(problem)));
 	return problem;

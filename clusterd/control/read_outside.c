@@ -250,6 +250,23 @@ int read_outbox(struct read_request *reading, const struct view_source *source, 
 	return answer_whole(json, ret_data, ret_last);
 }
 
+int read_acknowledged(struct read_request *reading, const struct view_source *source,
+		      json_t **ret_data, bool *ret_last, struct api_error *ret_refusal)
+{
+	json_t *ids = json_array();
+
+	for (int i = 0; i < OUTSIDE_ACKNOWLEDGEMENTS_MAX; i++) {
+		const Wire__Acknowledgement *one = outside_acknowledgement(source->state, i);
+
+		if (one)
+			json_array_append_new(ids, json_string(one->problem));
+	}
+	return answer_whole(json_pack("{s:o,s:b}", "ids", ids, "leads",
+				      source->standing.open &&
+					      source->standing.leader == source->node),
+			    ret_data, ret_last);
+}
+
 int read_notice(struct read_request *reading, const struct view_source *source, json_t **ret_data,
 		bool *ret_last, struct api_error *ret_refusal)
 {

@@ -39,6 +39,7 @@ struct read_request {
 	uint64_t look;			/* of the overview, that it waits for */
 	json_t *rest;			/* a list that goes out in pages */
 	bool begun;
+	uint64_t vm;			/* whose history is read */
 	bool behind, untrusted;		/* during a page: see struct reading_source */
 	uint64_t end_ms;		/* of the page; 0: none */
 	uint64_t next;			/* id, position or offset to go on from */
@@ -60,6 +61,10 @@ read_page_fn read_rekey;
 read_page_fn read_networks, read_switches, read_grants;
 read_page_fn read_problems, read_history, read_usage, read_tally, read_keys, read_channels,
 	read_outbox, read_notice;
+read_page_fn read_acknowledged;
+
+/* read_vm_history.c */
+read_page_fn read_vm_history;
 
 /* read_balance.c */
 read_page_fn read_balance;

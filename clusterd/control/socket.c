@@ -174,7 +174,9 @@ void control_stepped(struct control *operator)
 	operator->members = standing.members;
 	trial_rounds_stepped(operator->trial_rounds, &standing);
 	admit_users(operator);
-	helpers_want_notifier(operator->helpers, outside_outbox(core_state(operator->core)));
+	helpers_want_notifier(operator->helpers,
+			      outside_outbox(core_state(operator->core)) ||
+				      outside_has_acknowledgements(core_state(operator->core)));
 	if (feature_level(core_state(operator->core)) >= FEATURE_REKEY)
 		helpers_tend_keys(operator->helpers, operator->config.secret_key,
 				  rekey_is_running(core_state(operator->core)));

@@ -62,6 +62,7 @@ static const struct view_field watched_fields[] = {
 	{ "id" }, { "name" }, { "state" }, { "last_known" }, { "wanted" }, { "owner_name" },
 	{ "from_name" }, { "to_name" }, { "op" }, { "tags" }, { "is_template" }, { "unmanaged" },
 	{ "seen_reason" }, { "tries" }, { "pending_restart" }, { "doubt" }, { "refused" },
+	{ "notes" },
 	{ "detail", TEXT, "the detail that `clusterctl vm list` shows for it", view_added },
 	{ "detail_is_edit", BOOLEAN, "`detail` says only that an edit waits", view_added },
 	{ "on_its_way", BOOLEAN,
@@ -81,6 +82,8 @@ static const struct view_field watched_fields[] = {
 	  view_added },
 	{ "os", TEXT, "the operating system that its guest reports", view_added },
 	{ "addresses", TEXTS, "the first four addresses that its guest reports", view_added },
+	{ "more_addresses", TEXTS, "the other addresses that its guest reports", view_added },
+	{ "macs", TEXTS, "the MAC addresses of its cards", view_added },
 	{ "volumes", TEXTS, "the volumes of its disks, without those of CDs", view_added },
 	{ "networks", TEXTS, "the bridges and networks of its cards, as `br0` or `br0/VLAN`",
 	  view_added },
@@ -130,11 +133,14 @@ static void brief_list_once(json_t *list, const char *text)
 static void brief_add_lists(const struct view_source *source, const Wire__Vm *vm, json_t *json)
 {
 	json_t *addresses = json_array(), *volumes = json_array(), *networks = json_array();
+	json_t *more = json_array(), *macs = json_array();
 	const Wire__GuestFacts *guest = brief_guest(source, vm);
 	const Wire__Essence *has = hardware_of(vm);
 
-	for (size_t i = 0; i < guest->n_addresses && i < ADDRESSES_MAX; i++)
-		brief_list_once(addresses, guest->addresses[i]->address);
+	for (size_t i = 0; i < guest->n_addresses; i++)
+		brief_list_once(i < ADDRESSES_MAX ? addresses : more, guest->addresses[i]->address);
+	for (size_t i = 0; vm->essence && i < vm->essence->n_nics; i++)
+		brief_list_once(macs, vm->essence->nics[i]->mac);
 	for (size_t i = 0; i < has->n_disks; i++) {
 		const Wire__Volume *volume = volume_of_path(source->state, has->disks[i]->source);
 
@@ -146,8 +152,11 @@ static void brief_add_lists(const struct view_source *source, const Wire__Vm *vm
 		_cleanup_(freep) char *tagged = mem_printf("%s/%u", nic->source, nic->vlan);
 
 		brief_list_once(networks, nic->vlan ? tagged : nic->source);
+		brief_list_once(macs, nic->mac);
 	}
 	json_object_set_new(json, "addresses", addresses);
+	json_object_set_new(json, "more_addresses", more);
+	json_object_set_new(json, "macs", macs);
 	json_object_set_new(json, "volumes", volumes);
 	json_object_set_new(json, "networks", networks);
 }
@@ -226,7 +235,7 @@ uint64_t vm_brief_digest(const struct view_source *source, const Wire__Vm *vm)
 	enum protection protection = protect_judge(source, vm, text, sizeof(text));
 
 	digest = add_text(digest, guest->os);
-	for (size_t i = 0; i < guest->n_addresses && i < ADDRESSES_MAX; i++)
+	for (size_t i = 0; i < guest->n_addresses; i++)
 		digest = add_text(digest, guest->addresses[i]->address);
 	digest = add_text(digest, derived_vm_last_known(source, vm));
 	digest = add_text(digest, derived_name(source->state, vm->owner));

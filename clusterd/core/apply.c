@@ -9,6 +9,8 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/spelling.h"
+#include "clusterd/core/audit/changes.h"
+#include "clusterd/core/audit/vm_history.h"
 #include "clusterd/core/balance/apply_balance.h"
 #include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/job/apply_job.h"
@@ -86,6 +88,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_MAINTAIN_ASK] = apply_maintain_ask,
 	[WIRE__COMMAND__BODY_MAINTAIN_STEP] = apply_maintain_step,
 	[WIRE__COMMAND__BODY_NOTICE] = apply_notice,
+	[WIRE__COMMAND__BODY_ACKNOWLEDGEMENT_SET] = apply_acknowledgement_set,
 	[WIRE__COMMAND__BODY_VM_STEP] = apply_vm_step,
 	[WIRE__COMMAND__BODY_VM_REPORT] = apply_vm_report,
 	[WIRE__COMMAND__BODY_FENCE_ADD] = apply_fence_add,
@@ -176,20 +179,22 @@ static uint64_t next_id(const struct state *state, uint32_t table)
 	return id + 1;
 }
 
-static void trim_table(struct apply *apply, uint32_t table, size_t max)
-{
-	while (state_count(apply->state, table) > max) {
-		uint64_t id = state_id_at(apply->state, table, 0);
+/* ------------------------------------------------------------------ events */
 
-		state_del(apply->state, table, id, apply->update);
+static void trim_events(struct apply *apply)
+{
+	while (state_count(apply->state, WIRE__TABLE__TABLE_EVENT) > EVENTS_MAX) {
+		const Wire__Event *oldest = state_at(apply->state, WIRE__TABLE__TABLE_EVENT, 0);
+
+		apply_history_keep(apply, oldest);
+		state_del(apply->state, WIRE__TABLE__TABLE_EVENT, oldest->id, apply->update);
 	}
 }
 
-/* ------------------------------------------------------------------ events */
-
-__attribute__((format(printf, 5, 0)))
+/* vm: 0 if only the subject tells whether the event is about a VM. */
+__attribute__((format(printf, 6, 0)))
 static void put_event(struct apply *apply, Wire__Event__Severity severity, uint64_t op,
-		      const char *subject, const char *format, va_list args)
+		      uint64_t vm, const char *subject, const char *format, va_list args)
 {
 	Wire__Event event = WIRE__EVENT__INIT;
 	_cleanup_(freep) char *said = mem_vprintf(format, args);
@@ -203,8 +208,12 @@ static void put_event(struct apply *apply, Wire__Event__Severity severity, uint6
 	event.subject = (char *)subject;
 	event.text = text;
 	event.op = op;
+	if (apply_has(apply, FEATURE_AUDIT)) {
+		event.vm = vm ?: vm_history_owner(apply->state, &event);
+		event.who = (char *)audit_user(apply->command);
+	}
 	apply_put(apply, &event);
-	trim_table(apply, WIRE__TABLE__TABLE_EVENT, EVENTS_MAX);
+	trim_events(apply);
 	free(text);
 }
 
@@ -214,7 +223,7 @@ void apply_event(struct apply *apply, Wire__Event__Severity severity, uint64_t o
 	va_list args;
 
 	va_start(args, format);
-	put_event(apply, severity, op, subject, format, args);
+	put_event(apply, severity, op, 0, subject, format, args);
 	va_end(args);
 }
 
@@ -226,7 +235,7 @@ void apply_event_vm(struct apply *apply, Wire__Event__Severity severity, const W
 
 	snprintf(subject, sizeof(subject), "vm %s", vm->name);
 	va_start(args, format);
-	put_event(apply, severity, vm->op, subject, format, args);
+	put_event(apply, severity, vm->op, vm->id, subject, format, args);
 	va_end(args);
 }
 
@@ -238,7 +247,7 @@ void apply_event_node(struct apply *apply, Wire__Event__Severity severity, uint3
 
 	snprintf(subject, sizeof(subject), "node %s", node_name(apply->state, node));
 	va_start(args, format);
-	put_event(apply, severity, 0, subject, format, args);
+	put_event(apply, severity, 0, 0, subject, format, args);
 	va_end(args);
 }
 
@@ -564,10 +573,13 @@ static void note_beyond(struct apply *apply)
 static void carry_out_whole(struct apply *apply)
 {
 	size_t persists_n = apply->update->persists_n;
+	uint64_t first_event = next_id(apply->state, WIRE__TABLE__TABLE_EVENT);
 	bool undoes;
 
 	state_begin(apply->state);
 	dispatch_command(apply);
+	if (apply->code == WIRE__VERDICT__CODE__OK && !apply->broken[0])
+		apply_audit(apply, first_event);
 	note_beyond(apply);
 	undoes = apply->broken[0] ||
 		 (apply->command->also && apply->code != WIRE__VERDICT__CODE__OK);

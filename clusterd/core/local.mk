@@ -9,6 +9,12 @@ noinst_LIBRARIES += %D%/libcore.a
 %C%_libcore_a_SOURCES = \
 	%D%/apply.c \
 	%D%/apply.h \
+	%D%/audit/changes.c \
+	%D%/audit/changes.h \
+	%D%/audit/facts.c \
+	%D%/audit/facts.h \
+	%D%/audit/vm_history.c \
+	%D%/audit/vm_history.h \
 	%D%/backup/apply_backup.h \
 	%D%/backup/apply_cluster_backup.c \
 	%D%/backup/apply_job.c \
@@ -99,6 +105,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/network/vlan_proof.h \
 	%D%/network/wires.c \
 	%D%/network/wires.h \
+	%D%/outside/apply_acknowledgement.c \
 	%D%/outside/apply_grant.c \
 	%D%/outside/apply_key.c \
 	%D%/outside/apply_notify.c \
@@ -449,6 +456,7 @@ tests_unit_clusterd_core_cluster_test_baseline_LDADD = tests/trace/libtrace.a $(
 unit_tests += tests/unit/clusterd/core/volume/test_stale_image
 tests_unit_clusterd_core_volume_test_stale_image_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/state/test_write_behind
+unit_tests += tests/unit/clusterd/core/audit/test_audit
 tests_unit_clusterd_core_state_test_write_behind_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/test_late_nodes
 tests_unit_clusterd_core_test_late_nodes_LDADD = tests/trace/libtrace.a $(LDADD)

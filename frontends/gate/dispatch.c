@@ -116,9 +116,9 @@ int gate_route_read(struct call *call)
 		return call_fail(call, "bad-request", "'wait' must be at most %d", GATE_WAIT_MAX_S);
 	/* A condition that is ignored would let through the change that it is to prevent. */
 	if (call_header(call, "if-match") && route->serve != gate_serve_put_vm &&
-	    route->serve != gate_serve_put_spec)
+	    route->serve != gate_serve_put_spec && route->serve != gate_serve_delete_vm)
 		return call_fail(call, "bad-request",
-				 "If-Match is supported only for a PUT of a VM");
+				 "If-Match is supported only for a PUT or a DELETE of a VM");
 	call->body = call->input.len ? json_loadb(buf_str(&call->input), call->input.len,
 						  JSON_REJECT_DUPLICATES, NULL)
 				     : json_object();

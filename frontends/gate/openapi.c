@@ -144,6 +144,8 @@ static json_t *add_route(json_t *paths, const struct route *route, json_t *body)
 		add_condition(operation, "If-Match", "change the VM only if it has this ETag");
 		add_response(operation, route, "201", "the VM was added");
 	}
+	if (route->serve == gate_serve_delete_vm)
+		add_condition(operation, "If-Match", "remove the VM only if it has this ETag");
 	if (route->serve == gate_serve_put_spec)
 		add_condition(operation, "If-None-Match", "*: fail if the VM exists");
 	if (*gate_field_type(route->query, "after"))

@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 
+#include "api/event_export.h"
 #include "api/json_field.h"
 #include "base/text.h"
 #include "frontends/gate/daemon.h"
@@ -64,6 +65,14 @@ void gate_serve_vm(struct call *call)
 		return;
 	call_set_header(call, "ETag", gate_etag(definition));
 	gate_serve_read(call);
+}
+
+void gate_serve_csv(struct call *call)
+{
+	json_auto_t *events = gate_read_named(call, call->route->verb, call->name);
+
+	if (events)
+		events_write_csv(events, &call->output);
 }
 
 void gate_serve_setting(struct call *call)

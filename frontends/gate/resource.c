@@ -240,12 +240,3 @@ void gate_serve_backup(struct call *call)
 		json_object_set_new(result, "point", json_string(slash + 1));
 	gate_resource_answer(call, result);
 }
-
-/* The daemon removes the record, but only clusterctl deletes files. */
-void gate_serve_delete_vm(struct call *call)
-{
-	if (field_true(call->query, "disks"))
-		gate_serve_run(call);
-	else
-		gate_serve_change(call);
-}

@@ -38,6 +38,7 @@ static const struct route_field named[] = { NAME, { 0 } };
 static const struct route_field found[] = { { "name", "string", "its name", AS_FILTER }, { 0 } };
 static const struct route_field snapshot[] = { VM, WORD("snapshot", "its name"), { 0 } };
 static const struct route_field point[] = { BACKED_UP, WORD("point", "its name"), { 0 } };
+static const struct route_field problem[] = { WORD("name", "the id of the problem"), { 0 } };
 static const struct route_field rule[] = {
 	WORD("kind", "apart, spread, together or near"),
 	WORD("label", "its name"),
@@ -61,6 +62,12 @@ const struct route gate_routes[] = {
 	{ "GET", "/v1/problems", "listProblems", gate_serve_list,
 	  "current problems, the most severe first", "Problem[]", .verb = "problems",
 	  .query = FIELDS(FILTER("severity", "string"), FILTER("expected", "boolean"), PAGE) },
+	{ "PUT", "/v1/acknowledgements/{name}", "acknowledgeProblem", gate_serve_run,
+	  "acknowledge a warning", "Change", .command = "problem acknowledge", .params = problem,
+	  .body = FIELDS(OPTION("reason", "a note for other administrators")) },
+	{ "DELETE", "/v1/acknowledgements/{name}", "reopenProblem", gate_serve_run,
+	  "withdraw the acknowledgement of a warning", "Change", .command = "problem reopen",
+	  .params = problem },
 	{ "GET", "/v1/survives", "listSurvivals", gate_serve_list,
 	  "what happens after each single failure", "Survival[]", .verb = "survives",
 	  .query = paged },
@@ -138,6 +145,11 @@ const struct route gate_routes[] = {
 	  .query = FIELDS(PLAN, WAIT, FLAG("disks", "with-disks",
 					   "also delete the disks in the VM's own directories"),
 			  ASSUME_UNUSED) },
+	{ "GET", "/v1/vms/{name}/history", "getVmHistory", gate_serve_read,
+	  "all events of a VM, oldest first", "Event[]", .verb = "vm-history", .params = named },
+	{ "GET", "/v1/vms/{name}/history.csv", "exportVmHistory", gate_serve_csv,
+	  "all events of a VM, for a spreadsheet", "string", .verb = "vm-history", .params = named,
+	  .type = "text/csv; charset=utf-8" },
 	{ "GET", "/v1/vms/{name}/spec", "getVmSpec", gate_serve_spec,
 	  "a VM's spec and status; the ETag identifies the spec", "TypedVm", .command = "vm spec",
 	  .params = named },

@@ -42,6 +42,7 @@ void gate_serve(struct call *call);
 /* read.c */
 void gate_serve_read(struct call *call);
 void gate_serve_vm(struct call *call);
+void gate_serve_csv(struct call *call);
 void gate_serve_setting(struct call *call);
 void gate_serve_metrics(struct call *call);
 void gate_serve_health(struct call *call);
@@ -59,10 +60,10 @@ void gate_serve_use_point(struct call *call);
 /* resource.c */
 void gate_serve_run(struct call *call);
 void gate_serve_backup(struct call *call);
-void gate_serve_delete_vm(struct call *call);
 /* spec.c, upload.c */
 void gate_serve_spec(struct call *call);
 void gate_serve_put_spec(struct call *call);
+void gate_serve_delete_vm(struct call *call);
 void gate_serve_upload(struct call *call);
 /* stream.c */
 void gate_serve_feed(struct call *call);

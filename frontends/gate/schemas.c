@@ -73,6 +73,8 @@ static const struct shape {
 		ALWAYS("since_ms", "integer", "when this node first saw it"),
 		ALWAYS("expected", "boolean", "it results from a drain, disarm or cluster stop"),
 		ALWAYS("stops_patching", "boolean", "patching waits until it is resolved"),
+		{ "id", "string", "identifies it until it changes" },
+		{ "acknowledged", "Acknowledgement", "present if the warning is acknowledged" },
 		{ "remedies", "Remedy[]", "the commands that its text advises" }) },
 	{ "Look", FIELDS(
 		ALWAYS("index", "integer", "increases with every change in the cluster"),

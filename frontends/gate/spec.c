@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The typed VM: GET and PUT of its spec, with the conditions of HTTP. */
+/* The typed VM: GET and PUT of its spec, and its DELETE, with the conditions of HTTP. */
 #include "api/json_field.h"
 #include "frontends/gate/read.h"
 #include "frontends/gate/resource.h"
@@ -41,8 +41,9 @@ static int add_if_match(struct call *call, struct resource_line *line, const cha
 	if (len == 0 || strcspn(tag, "\",") < len)
 		return call_fail(call, "bad-request", "If-Match must be one strong ETag, or *");
 	if (!vm_exists(call))
-		return call_fail(call, "stale", "there is no VM %s: omit If-Match to create it",
-				 call->name);
+		return call_fail(call, "stale", "there is no VM %s%s", call->name,
+				 strcmp(call->method, "PUT") == 0 ? ": omit If-Match to create it"
+								  : "");
 	if (!is_any)
 		json_array_append_new(line->options,
 				      json_sprintf("--if-match=%.*s", (int)len, tag));
@@ -84,4 +85,18 @@ void gate_serve_put_spec(struct call *call)
 		call->status = 201;
 	set_etag(call, json_object_get(result, "vm"));
 	call_write(call, result);
+}
+
+/* The daemon removes the record, but only clusterctl deletes files and knows the ETags. */
+void gate_serve_delete_vm(struct call *call)
+{
+	const char *match = call_header(call, "if-match");
+	_cleanup_(gate_line_free) struct resource_line line = { 0 };
+
+	if (!match && field_true(call->query, "disks"))
+		gate_serve_run(call);
+	else if (!match)
+		gate_serve_change(call);
+	else if (gate_line_make(call, &line) == 0 && add_if_match(call, &line, match) == 0)
+		gate_resource_answer(call, gate_line_run(call, &line));
 }

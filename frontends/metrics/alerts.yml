@@ -138,9 +138,12 @@ groups:
         annotations:
           summary: "A peer or a replica has a problem"
           description: "Run clusterctl status for details"
-      # For problems without a rule of their own. The severity is that of the problems.
+      # For problems without a rule of their own, unless they are acknowledged.
+      # The severity is that of the problems.
       - alert: ClusterdLastingProblem
-        expr: max without (instance) (clusterd_problems) > 0
+        expr: >-
+          max without (instance)
+          (clusterd_problems - (clusterd_problems_acknowledged or 0 * clusterd_problems)) > 0
         for: 30m
         annotations:
           summary: "Persistent problems: {{ $value }}"

@@ -27,7 +27,7 @@ struct look {
 	json_t *status;
 	const char *node;
 	bool leads;
-	int warnings, criticals;
+	int warnings, criticals, acknowledged;
 };
 
 static int vm_wanted(const json_t *vm)
@@ -103,6 +103,7 @@ static void read_watch(struct look *look, const json_t *changes)
 		if (field_is(change, "table", "problems")) {
 			look->warnings += field_is(record, "severity", "warning");
 			look->criticals += field_is(record, "severity", "critical");
+			look->acknowledged += json_object_get(record, "acknowledged") != NULL;
 		}
 	}
 }
@@ -246,6 +247,8 @@ static void write_states(struct exposition *out, const struct look *look)
 	exposition_family(out, "problems", "Problems that clusterctl status reports");
 	exposition_sample(out, LABELS("severity", "warning"), look->warnings, AS_IS);
 	exposition_sample(out, LABELS("severity", "critical"), look->criticals, AS_IS);
+	exposition_family(out, "problems_acknowledged", "Those of them that are acknowledged");
+	exposition_sample(out, LABELS("severity", "warning"), look->acknowledged, AS_IS);
 }
 
 static void write_fencing(struct exposition *out, const json_t *fences, const json_t *tally)

@@ -3,6 +3,7 @@
 
 #include "api/json_field.h"
 #include "api/json_message.h"
+#include "api/problem_id.h"
 #include "api/sentences.h"
 #include "api/volume_kind.h"
 #include "base/buf.h"
@@ -773,6 +774,29 @@ static void order_causes(struct health_check *health_check, json_t *list)
 		}
 }
 
+/* Gives each cause its id, and returns them with the acknowledged ones last. Takes them over. */
+static json_t *set_acknowledged_apart(const json_t *status, json_t *causes)
+{
+	json_t *open = json_array(), *known = json_array(), *cause;
+	size_t i;
+
+	json_array_foreach(causes, i, cause) {
+		json_t *acknowledgement;
+
+		json_object_set_new(cause, "id", problem_id_of(cause));
+		acknowledgement = field_find(json_object_get(status, "acknowledged"), "problem",
+					     field_text(cause, "id"));
+		if (!field_is(cause, "level", "warning"))
+			acknowledgement = NULL;
+		json_object_set(cause, "acknowledged", acknowledgement);
+		json_array_append(acknowledgement ? known : open, cause);
+	}
+	json_array_extend(open, known);
+	json_decref(known);
+	json_decref(causes);
+	return open;
+}
+
 static json_t *take_causes(struct health_check *health_check)
 {
 	json_t *list = json_array();
@@ -790,22 +814,24 @@ static json_t *take_causes(struct health_check *health_check)
 		json_decref(cause->remedies);
 	}
 	free(health_check->causes);
-	return list;
+	return set_acknowledged_apart(health_check->status, list);
 }
 
 static char *first_line(const struct health *health, size_t nodes, size_t vms)
 {
 	static const char *const heads[] = { "OK", "WARNING", "CRITICAL", "UNKNOWN" };
+	const json_t *first = json_array_get(health->causes, 0);
+	const char *known = json_object_get(first, "acknowledged") ? "acknowledged: " : "";
 	size_t n = json_array_size(health->causes);
 
 	if (n == 0)
 		return mem_printf("OK: %zu node%s up, %zu VM%s in the wanted state", nodes,
 				  nodes == 1 ? "" : "s", vms, vms == 1 ? "" : "s");
 	if (n == 1)
-		return mem_printf("%s: %s", heads[health->level],
-				  field_text(json_array_get(health->causes, 0), "text"));
-	return mem_printf("%s: %s (and %zu more)", heads[health->level],
-			  field_text(json_array_get(health->causes, 0), "text"), n - 1);
+		return mem_printf("%s: %s%s", heads[health->level], known,
+				  field_text(first, "text"));
+	return mem_printf("%s: %s%s (and %zu more)", heads[health->level], known,
+			  field_text(first, "text"), n - 1);
 }
 
 struct health_check *health_begin(const json_t *status, const json_t *nodes)
@@ -905,6 +931,12 @@ void health_free(struct health *health)
 	json_decref(health->problems);
 	json_decref(health->causes);
 	*health = (struct health){ 0 };
+}
+
+enum status_exit health_level_unacknowledged(const struct health *health)
+{
+	return json_object_get(json_array_get(health->causes, 0), "acknowledged") ? STATUS_WELL
+										  : health->level;
 }
 
 bool health_stops_patching(const json_t *problem)

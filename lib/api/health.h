@@ -22,6 +22,12 @@ struct health {
 	json_t *causes;   /* {"level", "text", "subjects", "key", "expected", "remedies"} */
 };
 
+/*
+ * A cause has an "id", which stays the same as long as its key, severity, subjects and text do,
+ * apart from times and durations in the text. A warning whose id the status lists as acknowledged
+ * has "acknowledged", and comes after all other causes. It counts for the level as before.
+ */
+
 /* Judges the replies of status, nodes, vms and volumes. */
 void health_judge(const json_t *status, const json_t *nodes, const json_t *vms,
 		  const json_t *volumes, struct health *ret);
@@ -38,6 +44,9 @@ void health_end(struct health_check *health_check, size_t vms_n, const json_t *v
 
 /* Whether a VM that should run and does not will do so without help, as far as is known. */
 bool health_vm_is_on_its_way(const json_t *vm);
+
+/* The level that the causes give which nobody has acknowledged. */
+enum status_exit health_level_unacknowledged(const struct health *health);
 
 /* Whether a maintenance waits for the end of a problem, as the verb "problems" gives it. */
 bool health_stops_patching(const json_t *problem);

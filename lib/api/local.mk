@@ -8,6 +8,8 @@ noinst_LIBRARIES += %D%/libapi.a
 	%D%/connection.h \
 	%D%/daemon_link.c \
 	%D%/daemon_link.h \
+	%D%/event_export.c \
+	%D%/event_export.h \
 	%D%/health.c \
 	%D%/health.h \
 	%D%/json_field.h \
@@ -17,6 +19,8 @@ noinst_LIBRARIES += %D%/libapi.a
 	%D%/json_message.h \
 	%D%/key.c \
 	%D%/key.h \
+	%D%/problem_id.c \
+	%D%/problem_id.h \
 	%D%/program.c \
 	%D%/program.h \
 	%D%/role.h \
@@ -34,3 +38,4 @@ unit_tests += tests/unit/api/test_health
 EXTRA_DIST += %D%/README.md
 unit_tests += tests/unit/api/test_refusal
 unit_tests += tests/unit/api/test_vm_spec
+unit_tests += tests/unit/api/test_event_export

@@ -15,6 +15,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/cluster.h \
 	%D%/arbiter.def \
 	%D%/arbiter.h \
+	%D%/audit.def \
+	%D%/audit.h \
 	%D%/backup.def \
 	%D%/backup.h \
 	%D%/disk_move.def \

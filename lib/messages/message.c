@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "messages/arbiter.h"
+#include "messages/audit.h"
 #include "messages/backup.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"

@@ -26,6 +26,7 @@ enum {
 	WIRE_NAME_MAX = 63,           /* bytes; names of nodes, VMs, volumes, … */
 	WIRE_STRING_MAX = 255,        /* bytes; a string without a limit of its own */
 	WIRE_TEXT_MAX = 1000,         /* bytes; free text for people */
+	WIRE_VALUE_MAX = 400,         /* bytes; an old or a new value in an event */
 	WIRE_PATH_MAX = 1024,         /* bytes; paths and disk sources */
 	WIRE_SET_MAX = 4096,          /* bytes; names of features, models or machine types */
 	WIRE_XML_MAX = 48 * 1024,     /* bytes; a canonical definition */

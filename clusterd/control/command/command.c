@@ -198,7 +198,7 @@ static const char *const bodies[] = {
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 	"maintain_ask", "maintain_step", "job_state", "job_cancel", "balance_pause", "network_set",
 	"backup_encrypt", "rekey_begin", "rekey_report", "certificate_report", "backup_policy_set",
-	"switch_set", "grant_set",
+	"switch_set", "grant_set", "acknowledgement_set",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -229,9 +229,19 @@ int command_check_vm_settings(struct command_builder *builder, const Wire__VmSet
 	return error;
 }
 
+/* Apply compares the revision and removes the VM in one step. */
+static int guard_removal(struct command_builder *builder)
+{
+	if (builder->command->body_case != WIRE__COMMAND__BODY_VM_REMOVE)
+		return REFUSE(builder, "bad-request", MSG_REQUEST_KEY_UNKNOWN,
+			      wire_command_name(builder->command), "revision");
+	return command_need_feature(builder, FEATURE_VM_APPLY)
+		       ?: command_take_settings(builder, builder->command->vm_remove->name);
+}
+
 static int make_command(struct command_builder *builder)
 {
-	static const char *const keys[] = { "command", "secret", NULL };
+	static const char *const keys[] = { "command", "secret", "revision", NULL };
 	json_t *json = json_object_get(builder->request, "command");
 	const char *name = json_object_iter_key(json_object_iter(json));
 	ProtobufCMessage *command = NULL;
@@ -255,6 +265,10 @@ static int make_command(struct command_builder *builder)
 	/* null is the same as nothing. */
 	if (builder->command->body_case == WIRE__COMMAND__BODY__NOT_SET)
 		return REFUSE(builder, "bad-request", MSG_REQUEST_COMMAND_EMPTY, name);
+	if (command_given(builder, "revision"))
+		return guard_removal(builder);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_ACKNOWLEDGEMENT_SET)
+		return command_need_feature(builder, FEATURE_ACKNOWLEDGEMENTS);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_VM_SET)
 		return command_check_vm_settings(builder, builder->command->vm_set);
 	/* Only fence-add and fence-set check the parameters of a device, and seal its secret. */
@@ -398,6 +412,7 @@ static int command_finish(struct command_builder *builder)
 	Wire__Command *said;
 	int error;
 
+	command_list_changes(builder);
 	command->request = builder->id;
 	command->asked = builder->asked;
 	command->time_ms = source->wall_ms;

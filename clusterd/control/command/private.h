@@ -66,6 +66,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 int command_check_vm_settings(struct command_builder *builder, const Wire__VmSet *set);
 /* Adds the keys "set" and "revision" to the command's `also`, for the VM of that name. */
 int command_take_settings(struct command_builder *builder, const char *name);
+/* Adds the differences that the command makes in a definition to its `changes`. */
+void command_list_changes(struct command_builder *builder);
 
 /* The VM that "name" names. */
 int command_take_vm(struct command_builder *builder, const Wire__Vm **ret);

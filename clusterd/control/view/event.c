@@ -8,6 +8,19 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/volume.h"
 
+static const struct view_field value_change_fields[] = {
+	{ "object", TEXT,
+	  "what has the value, such as `volume san1`; `\"\"`: the subject of the event" },
+	{ "key", TEXT, "a setting, or a path in a VM's definition" },
+	{ "before", TEXT, "the old value; `\"\"`: it was not set, or did not exist" },
+	{ "after", TEXT, "the new value; `\"\"`: it is not set, or was removed" },
+	{ "hidden", BOOLEAN, "the values are not recorded, because they may be secret" },
+	{ 0 },
+};
+static const struct view_table value_change_table = { "Changed value",
+						      &wire__value_change__descriptor,
+						      value_change_fields };
+
 static const struct view_field event_fields[] = {
 	{ "id", NUMBER, "its number, higher than those of all earlier events" },
 	{ "time_ms", NUMBER, "when it happened" },
@@ -15,6 +28,9 @@ static const struct view_field event_fields[] = {
 	{ "subject", TEXT, "what it is about: `vm web1`, `node n2`, `cluster`, …" },
 	{ "text", TEXT, "what happened" },
 	{ "op", NUMBER, "the id of the operation that it belongs to; 0: none" },
+	{ "vm", NUMBER, "the id of the VM that it is about; 0: none, or not recorded" },
+	{ "who", TEXT, "the user whose command caused it; `\"\"`: none, or not recorded" },
+	{ "changes", OBJECTS, "the values that this command changed", .of = &value_change_table },
 	{ 0 },
 };
 const struct view_table view_event = { "Event", &wire__event__descriptor, event_fields };

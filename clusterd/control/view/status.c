@@ -27,6 +27,7 @@
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/network/vlan_proof.h"
+#include "clusterd/core/outside/outside.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/uplink.h"
@@ -469,6 +470,30 @@ static json_t *status_warnings(const struct view *view)
 	return list;
 }
 
+static const struct view_field acknowledgement_fields[] = {
+	{ "problem", TEXT, "the `id` of the problem" },
+	{ "who", TEXT, "who acknowledged it" },
+	{ "time_ms", NUMBER, "when" },
+	{ "reason", TEXT, "the reason given; `\"\"`: none" },
+	{ 0 },
+};
+static const struct view_table acknowledgement_table = { "Acknowledgement",
+							 &wire__acknowledgement__descriptor,
+							 acknowledgement_fields };
+
+static json_t *status_acknowledged(const struct view *view)
+{
+	json_t *list = json_array();
+
+	for (int i = 0; i < OUTSIDE_ACKNOWLEDGEMENTS_MAX; i++) {
+		const Wire__Acknowledgement *one = outside_acknowledgement(view->source->state, i);
+
+		if (one)
+			json_array_append_new(list, view_part(&acknowledgement_table, view, one));
+	}
+	return list;
+}
+
 static const char *lost_bridge(const struct state *state, const Wire__Node *node)
 {
 	const char *bridge = NULL;
@@ -639,6 +664,8 @@ static const struct view_field status_fields[] = {
 	{ "warnings", OBJECTS,
 	  "the last 10 events with the severity `warning` or `error`, oldest first",
 	  status_warnings, &view_event },
+	{ "acknowledged", OBJECTS, "the acknowledged warnings, at most 32", status_acknowledged,
+	  &acknowledgement_table },
 	{ 0 },
 };
 const struct view_table view_status_table = { "Status", NULL, status_fields };
@@ -668,7 +695,7 @@ static const struct view_field watched_fields[] = {
 	{ "file_problems" }, { "rule_problems" }, { "tuning_problems" }, { "stuck" },
 	{ "clock_problems" }, { "switch_problems" }, { "unfinished_networks" },
 	{ "hardware_problems" }, { "lost_volumes" }, { "late_vms" },
-	{ "key_problems" }, { "expiries" }, { "refused" },
+	{ "key_problems" }, { "expiries" }, { "refused" }, { "acknowledged" },
 	{ 0 },
 };
 const struct view_table view_status_watched = { "Brief status", NULL, watched_fields,

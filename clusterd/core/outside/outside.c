@@ -51,6 +51,29 @@ const Wire__Grants *outside_grants(const struct state *state)
 	return record_at(state, OUTSIDE_GRANTS, 0)->grants ?: &none;
 }
 
+const Wire__Acknowledgement *outside_acknowledgement(const struct state *state, int place)
+{
+	return record_at(state, OUTSIDE_ACKNOWLEDGEMENTS, place)->acknowledgement;
+}
+
+int outside_acknowledgement_place(const struct state *state, const char *problem)
+{
+	for (int i = 0; i < OUTSIDE_ACKNOWLEDGEMENTS_MAX; i++) {
+		const Wire__Acknowledgement *one = outside_acknowledgement(state, i);
+
+		if (problem ? one && strcmp(one->problem, problem) == 0 : !one)
+			return i;
+	}
+	return -1;
+}
+
+bool outside_has_acknowledgements(const struct state *state)
+{
+	return state_lower(state, WIRE__TABLE__TABLE_SETTING, OUTSIDE_ACKNOWLEDGEMENTS) !=
+	       state_lower(state, WIRE__TABLE__TABLE_SETTING,
+			   OUTSIDE_ACKNOWLEDGEMENTS + OUTSIDE_ACKNOWLEDGEMENTS_MAX);
+}
+
 const Wire__Outbox *outside_outbox(const struct state *state)
 {
 	return record_at(state, OUTSIDE_OUTBOX, 0)->outbox;

@@ -4,8 +4,9 @@
 
 /*
  * Records for the world outside: the keys of programs, the grants of roles, the channels by which
- * people are told, and the messages that wait for these. They lie in the table of settings, far
- * above the ids of those: a store with another table could not be opened by the version before.
+ * people are told, the messages that wait for these, and the warnings that people have
+ * acknowledged. They lie in the table of settings, far above the ids of those: a store with another
+ * table could not be opened by the version before.
  *
  * A notice is committed before it is sent, and each channel's progress after that. So a new leader
  * loses none, and repeats only the one that was being sent.
@@ -19,14 +20,18 @@ enum {
 	OUTSIDE_OUTBOX = 12000,
 	OUTSIDE_NOTICES = 13000,	OUTSIDE_NOTICES_MAX = 256,	/* a ring, by number */
 	OUTSIDE_GRANTS = 20000,
+	OUTSIDE_ACKNOWLEDGEMENTS = 82000, OUTSIDE_ACKNOWLEDGEMENTS_MAX = 32,
 };
 
 /* By their place, from 0 to below the limit; NULL: it is free. */
 const Wire__ApiKey *outside_key(const struct state *state, int place);
 const Wire__Channel *outside_channel(const struct state *state, int place);
+const Wire__Acknowledgement *outside_acknowledgement(const struct state *state, int place);
 /* The place of the one with that name, or for NULL a free one; -1: there is none. */
 int outside_key_place(const struct state *state, const char *name);
 int outside_channel_place(const struct state *state, const char *name);
+int outside_acknowledgement_place(const struct state *state, const char *problem);
+bool outside_has_acknowledgements(const struct state *state);
 
 /* The roles that have been granted. It is never NULL. */
 const Wire__Grants *outside_grants(const struct state *state);

@@ -49,6 +49,7 @@ apply_fn apply_peer_set, apply_peer_heard, apply_replica_ask, apply_replica_step
 apply_fn apply_key_set, apply_grant_set, apply_channel_set, apply_channel_report, apply_notice;
 /* ../outside/apply_grant.c: a later key of that name must not inherit the grants. */
 void apply_grants_drop_key(struct apply *apply, const char *name);
+apply_fn apply_acknowledgement_set;
 apply_fn apply_rekey_begin, apply_rekey_report, apply_certificate_report;
 apply_fn apply_objections, apply_disk_failure, apply_device_check;
 apply_fn apply_maintain_ask, apply_maintain_step;

@@ -136,6 +136,8 @@ enum feature {
 	FEATURE_GRANTS = 4,		/* roles are granted to users, groups and keys */
 	FEATURE_WORK_NAMED = 4,		/* a VM that is busy says with what */
 	FEATURE_SNAPSHOT_USES = 4,	/* a snapshot has a description; a clone names its own */
+	FEATURE_AUDIT = 4,		/* events have users and values; VMs keep their history */
+	FEATURE_ACKNOWLEDGEMENTS = 4,	/* a warning can be acknowledged */
 	FEATURE_MERGE_GOES_ON = 4,	/* a merge that a drain has put off goes on after it */
 	FEATURE_SAVE_AWAITS_CHANGE = 4,	/* no save or planned stop cuts a hot-plug short */
 	FEATURE_MOVES_AWAIT_IMAGES = 4,	/* an escape or a follow waits for work on images */

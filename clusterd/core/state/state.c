@@ -163,6 +163,9 @@ struct state *state_borrow(const struct state *lender)
 
 static void note_change(struct state *state, uint32_t table, uint64_t id)
 {
+	/* Each change of a setting makes the leader look at all VMs again. */
+	if (table == WIRE__TABLE__TABLE_SETTING && id >= STATE_HISTORIES)
+		table = WIRE__TABLE__TABLE_EVENT;
 	state->changed |= UINT64_C(1) << table;
 	if (table == WIRE__TABLE__TABLE_CLUSTER || table == WIRE__TABLE__TABLE_NODE)
 		note_voters(state);
@@ -338,6 +341,21 @@ bool state_beyond(const struct state *state, const char **ret_table, const char 
 	*ret_table = state->beyond_table;
 	*ret_field = state->beyond_field;
 	return true;
+}
+
+size_t state_write_count(const struct state *state)
+{
+	return state->pasts_n;
+}
+
+const struct buf *state_write_at(const struct state *state, size_t position, uint32_t *ret_table,
+				 uint64_t *ret_id)
+{
+	const struct undo_entry *past = &state->pasts[position];
+
+	*ret_table = past->table;
+	*ret_id = past->id;
+	return past->was ? &past->packed : NULL;
 }
 
 void state_del(struct state *state, uint32_t table, uint64_t id, struct update *update)

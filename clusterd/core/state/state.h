@@ -34,6 +34,9 @@ enum {
 	STATE_BYTES_MAX = 232 * 1024 * 1024,
 };
 
+/* From this id on, the table of settings holds old events (clusterd/core/audit/vm_history.h). */
+#define STATE_HISTORIES (UINT64_C(1) << 62)
+
 _Static_assert(STATE_VMS_BYTES + STATE_VMS_MAX * 8 * 1024 <= STATE_LIVE_BYTES, "it can grow");
 
 struct state *state_new(void);
@@ -107,6 +110,13 @@ void state_end(struct state *state, bool undo);
  * table, and of the field; both static. False: none was. The end must undo it.
  */
 bool state_beyond(const struct state *state, const char **ret_table, const char **ret_field);
+/*
+ * The writes since begin, in order; a record may come several times. state_write_at() returns the
+ * packed record as it was before that write, good until the next writer; NULL: there was none.
+ */
+size_t state_write_count(const struct state *state);
+const struct buf *state_write_at(const struct state *state, size_t position, uint32_t *ret_table,
+				 uint64_t *ret_id);
 /* -EBADMSG if the bytes are not a valid record of that table. */
 int state_load(struct state *state, uint32_t table, uint64_t id, const void *data, size_t size);
 void state_set_position(struct state *state, uint64_t index, uint64_t epoch);

@@ -75,7 +75,9 @@ static const char *fences_inconsistency(const struct state *state)
 /* A newer version may have set what this one does not know. */
 static const char *settings_inconsistency(const struct state *state)
 {
-	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_SETTING); i++) {
+	size_t n = state_lower(state, WIRE__TABLE__TABLE_SETTING, STATE_HISTORIES);
+
+	for (size_t i = 0; i < n; i++) {
 		const Wire__Setting *record = state_at(state, WIRE__TABLE__TABLE_SETTING, i);
 		char why[200];
 

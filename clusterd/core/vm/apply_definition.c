@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterd/core/audit/vm_history.h"
 #include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/cluster/bare.h"
 #include "clusterd/core/network/cards.h"
@@ -326,6 +327,7 @@ void apply_vm_add(struct apply *apply)
 	apply_backup_follow_policy(apply, &vm);
 	state_put(apply->state, WIRE__TABLE__TABLE_VM, vm.id, &vm.base, apply->update);
 	record_free(vm.backup);
+	apply_history_fit(apply);
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, state_vm(apply->state, vm.id),
 		       MSG_VM_ADDED, apply->command->who);
 	if (origin)
@@ -608,6 +610,7 @@ void apply_vm_remove(struct apply *apply)
 	apply_snapshots_forget(apply, vm);
 	apply_image_unused(apply, vm);
 	apply->id = vm->id;
+	apply_history_retire(apply, vm);
 	state_del(apply->state, WIRE__TABLE__TABLE_VM, vm->id, apply->update);
 	apply_vm_order_forget(apply, vm);
 	record_free(vm);

@@ -50,7 +50,7 @@ class Paths(GateTest):
         self.expect(400, "GET /v1/nodes/%ff")
         self.expect(400, f"DELETE {VM}?plan=1&plan=0")
         self.expect(400, f"DELETE {VM}?plan")
-        self.expect(400, f"DELETE {VM}", If_Match='"1"')
+        self.expect(400, "DELETE /v1/volumes/none", If_Match='"1"')
         self.expect(400, f"PUT {VM}", {"size": {"do": "status"}})
         for size in (62000, 1 << 20, 20 << 20):
             self.expect(413, f"PUT {VM}", {"definition": "x" * size})

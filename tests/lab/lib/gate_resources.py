@@ -90,6 +90,42 @@ class Storage(ResourceTest):
         self.assertEqual(len(files()), 2)
         self.delete("/v1/vms/b?disks=1")
 
+    def test_delete_if_match(self) -> None:
+        path = "/v1/vms/a"
+        self.expect(412, f"DELETE {path}", If_Match="*")
+        for tagged, query in ((f"{path}/spec", ""), (path, ""), (f"{path}/spec", "?disks=1")):
+            self.expect(201, f"PUT {path}/spec", {"spec": {**SPEC, "disks": [DISK] * bool(query)}})
+            self.expect(200, f"GET {tagged}")
+            old = self.headers["ETag"]
+            self.expect(200, f"PUT {path}/spec", {"spec": {"memory_mib": 96}})
+            self.expect(412, f"DELETE {path}{query}", If_Match=old)
+            self.assertEqual(len(files()), bool(query))
+            self.expect(200, f"GET {tagged}")
+            tag = self.headers["ETag"]
+            self.expect(400, f"DELETE {path}{query}", If_Match=f"W/{tag}")
+            self.expect(200, f"DELETE {path}{query}", If_Match=tag)
+            self.expect(404, f"GET {path}")
+
+    def test_history(self) -> None:
+        self.add_vm("a")
+        self.expect(200, "PUT /v1/vms/a/spec", {"spec": {"notes": "=1"}})
+        last = self.expect(200, "GET /v1/vms/a/history", key="reader")[-1]
+        self.assertIn("administrator", last["who"])
+        self.assertEqual([(one["key"], one["after"]) for one in last["changes"]], [("notes", "=1")])
+        self.assertIn(b'"notes","","\'=1"\r\n', self.expect(200, "GET /v1/vms/a/history.csv", key="reader"))
+        self.assertEqual(self.headers["Content-Type"], "text/csv; charset=utf-8")
+
+    def test_acknowledgement(self) -> None:
+        self.expect(200, "POST /v1/commands/disarm", {"options": {"for": "10m"}})
+        self.addCleanup(self.expect, 200, "POST /v1/commands/arm", {})
+        self.until("there is a warning", lambda: self.names("/v1/problems?severity=warning", "id"))
+        path = "/v1/acknowledgements/" + self.names("/v1/problems?severity=warning", "id")[0]
+        self.expect(403, f"PUT {path}", {}, key="reader")
+        self.expect(200, f"PUT {path}", {"reason": "known"})
+        self.until("it is acknowledged", lambda: any("acknowledged" in one for one in self.expect(200, "GET /v1/problems")))
+        self.expect(200, f"DELETE {path}")
+        self.expect(404, f"DELETE {path}")
+
     def test_disks_go_only_on_request(self) -> None:
         disks = self.add_vm("a", disks=[DISK] * 3)["after"]["disks"]
         self.expect(200, "PUT /v1/vms/a/spec?delete_disks=1", {"spec": {"disks": disks[:2]}})

@@ -641,6 +641,63 @@ static void test_nonsense(void)
 	json_decref(number);
 }
 
+/* Judges a cluster that has these warnings about keys, and in which one id is acknowledged. */
+static void judge_known(const char *one, const char *other, bool is_critical, const char *known,
+			struct health *ret)
+{
+	json_auto_t *status = json_loads(status_well, 0, NULL);
+
+	json_object_set_new(status, "key_problems",
+			    json_pack("[{s:s,s:s,s:b}]", "name", "k", "reason", one, "critical",
+				      is_critical));
+	if (other)
+		json_array_append_new(json_object_get(status, "key_problems"),
+				      json_pack("{s:s,s:s}", "name", "l", "reason", other));
+	json_object_set_new(status, "acknowledged", json_pack("[{s:s}]", "problem", known));
+	health_judge(status, NULL, NULL, NULL, ret);
+}
+
+static char *id_of_problem(const char *text, bool is_critical)
+{
+	_cleanup_(health_free) struct health health = { 0 };
+
+	judge_known(text, NULL, is_critical, "", &health);
+	return mem_strdup(field_text(json_array_get(health.causes, 0), "id"));
+}
+
+static void test_acknowledged(void)
+{
+	static const char text[] = "n1 is 90 % full (since 2027-01-08 10:00:00), for 4.5 s: wait";
+	static const struct {
+		const char *text;
+		bool is_known;
+	} cases[] = {
+		{ text, true },
+		{ "n1 is 90 % full (since 2027-01-07 23:00:00), for 2 h 5 min: wait", true },
+		{ "n1 is 95 % full (since 2027-01-08 10:00:00), for 4.5 s: wait" },
+		{ "n2 is 90 % full (since 2027-01-08 10:00:00), for 4.5 s: wait" },
+	};
+	_cleanup_(freep) char *id = id_of_problem(text, false), *worse = id_of_problem(text, true);
+	struct health health = { 0 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		judge_known(cases[i].text, NULL, false, id, &health);
+		CU_ASSERT_EQUAL(health.level, STATUS_WARNING);
+		CU_ASSERT_EQUAL(health_level_unacknowledged(&health),
+				cases[i].is_known ? STATUS_WELL : STATUS_WARNING);
+		CU_ASSERT_EQUAL(strstr(health.line, "acknowledged") != NULL, cases[i].is_known);
+		health_free(&health);
+	}
+	judge_known(text, "new", false, id, &health);
+	CU_ASSERT_STRING_EQUAL(health.line, "WARNING: new (and 1 more)");
+	CU_ASSERT_EQUAL(health_level_unacknowledged(&health), STATUS_WARNING);
+	health_free(&health);
+	CU_ASSERT_STRING_NOT_EQUAL(id, worse);
+	judge_known(text, NULL, true, worse, &health);
+	CU_ASSERT_EQUAL(health_level_unacknowledged(&health), STATUS_CRITICAL);
+	health_free(&health);
+}
+
 UNIT_MAIN("api/health", { "cases", test_cases }, { "nonsense", test_nonsense },
 	  { "page", test_page }, { "causes", test_causes }, { "cause first", test_cause_first },
-	  { "advice for many", test_advice_for_many })
+	  { "advice for many", test_advice_for_many }, { "acknowledged", test_acknowledged })

@@ -26,7 +26,7 @@ static const struct decision {
 	  "status,survives,switch list,switch show,validate guests status,vm backup list,"
 	  "vm disk list,vm dumpxml,vm list,vm load-history,vm nic list,vm show,"
 	  "vm snapshot list,vm spec,volume content,volume devices,volume list,volume show,"
-	  "volume vms,why vm,why-not,node devices" },
+	  "volume vms,why vm,why-not,node devices,problem list,vm history" },
 	{ ROLE_OPERATOR, ROLE_READER, VM_RIGHT_NONE,
 	  "balance,consolidate,node drain" },
 	{ ROLE_OPERATOR, ROLE_OPERATOR, VM_RIGHT_MOVE,
@@ -56,7 +56,8 @@ static const struct decision {
 	  "vm clone,vm discard-edit,vm disk add,vm disk grow,vm disk move,vm disk remove,"
 	  "vm disk set,vm disk track,vm import,vm nic add,vm nic remove,vm nic set,vm remove,"
 	  "vm rename,vm set,volume add,volume grow,volume maintenance,volume mark,volume move,"
-	  "volume offline,volume online,volume remove,volume set,volume find,node shutdown" },
+	  "volume offline,volume online,volume remove,volume set,volume find,node shutdown,"
+	  "problem acknowledge,problem reopen" },
 	{ ROLE_NONE, ROLE_NONE, VM_RIGHT_NONE,
 	  "cluster restore,create,help,join,node confirm-dead,relay,report,validate guests,"
 	  "vm console,vm edit,vm screen" },

@@ -6,11 +6,14 @@
 
 #define VM(name, state, node, more)                                                                \
 	"{\"name\":\"" name "\",\"state\":\"" state "\",\"owner_name\":\"" node "\"" more "}"
+#define KNOWN_BY                                                                                   \
+	",\"notes\":\"For Invoices\",\"essence\":{\"nics\":[{\"mac\":\"52:54:00:ab:cd:ef\"}]},"    \
+	"\"guest\":{\"addresses\":[{\"address\":\"192.0.2.17\"},{\"address\":\"2001:db8::a\"}]}"
 #define VMS                                                                                        \
 	{ "{\"do\":\"vms\"}",                                                                      \
 	  { OK("[" VM("web1", "running", "n1", ",\"tags\":[\"prod\",\"web\"],\"after\":[\"db1\"]") \
 	       "," VM("web2", "stopped", "", ",\"tags\":[\"test\",\"web\"]")                       \
-	       "," VM("db1", "running", "n2", ",\"tags\":[\"prod\"]")                              \
+	       "," VM("db1", "running", "n2", ",\"tags\":[\"prod\"]" KNOWN_BY)                     \
 	       "," VM("old", "running", "n1", ",\"unmanaged\":true") "]") } }
 #define ASK_NODES { "{\"do\":\"nodes\"}", { OK(NODES) } }
 #define WANT(name, answer) { "{\"command\":{\"vm_want\":{\"name\":\"" name "\"}}}", { answer } }
@@ -40,6 +43,23 @@ static void test_conditions(void)
 		  .script = { VMS, ASK_NODES },
 		  .out = "web1",
 		  .not_out = "old" },
+		{ .line = "vm list mac=5254.00AB.cdef",
+		  .script = { VMS },
+		  .out = "db1",
+		  .not_out = "web1" },
+		{ .line = "vm list mac=*:ef",
+		  .script = { VMS },
+		  .out = "db1",
+		  .not_out = "web1" },
+		{ .line = "vm list ip=2001:DB8::A",
+		  .script = { VMS },
+		  .out = "db1",
+		  .not_out = "web1" },
+		{ .line = "vm list note=invoice",
+		  .script = { VMS },
+		  .out = "db1",
+		  .not_out = "web1" },
+		{ .line = "vm list ip=192.0.2.1 --json", .script = { VMS }, .out = "[]" },
 		{ .line = "vm list tag=none --json", .script = { VMS }, .out = "[]" },
 		{ .line = "vm stop tag=none",
 		  .script = { VMS },

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "messages/arbiter.h"
+#include "messages/audit.h"
 #include "messages/backup.h"
 #include "messages/carry.h"
 #include "messages/cluster.h"

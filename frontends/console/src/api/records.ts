@@ -15,7 +15,7 @@ export interface BriefStatus {
   file_problems: UnprotectedVm[]; rule_problems: UnprotectedVm[]; tuning_problems: UnprotectedVm[]; stuck: StuckWork[];
   clock_problems: UnprotectedVm[]; switch_problems: UnprotectedVm[]; unfinished_networks: UnprotectedVm[];
   hardware_problems: UnprotectedVm[]; lost_volumes: UnprotectedVm[]; late_vms: UnprotectedVm[]; key_problems: UnprotectedVm[];
-  expiries: Expiry[]; refused: RefusedRequests[]; }
+  expiries: Expiry[]; refused: RefusedRequests[]; acknowledged: Acknowledgement[]; }
 export interface BriefNode {
   id: number; name: string; state: "new" | "up" | "daemon-down" | "left" | "lost" | "off"; state_text: string; why: string;
   since_ms: number; current: boolean; member: boolean; ready: boolean; witness: boolean; voter: boolean; vms: number;
@@ -25,10 +25,11 @@ export interface BriefNode {
 export interface BriefVm {
   id: number; name: string; state: string; last_known: string; wanted: "stopped" | "running" | "paused"; owner_name: string;
   from_name: string; to_name: string; op: number; tags: string[]; is_template: boolean; unmanaged: boolean; seen_reason: string;
-  tries: number; pending_restart: boolean; doubt: string; refused: RefusedRequests[]; detail?: string; detail_is_edit?: boolean;
-  on_its_way?: boolean; memory_mib?: number; vcpus?: number; cpu_percent?: number; protection?: string; power_loss?: boolean;
-  backup_ms?: number; runs?: boolean; started_ms?: number; os?: string; addresses?: string[]; volumes?: string[];
-  networks?: string[]; backup_policy?: string; backup_schedule?: string; backup_keep?: string; backup_store?: string; }
+  tries: number; pending_restart: boolean; doubt: string; refused: RefusedRequests[]; notes: string; detail?: string;
+  detail_is_edit?: boolean; on_its_way?: boolean; memory_mib?: number; vcpus?: number; cpu_percent?: number; protection?: string;
+  power_loss?: boolean; backup_ms?: number; runs?: boolean; started_ms?: number; os?: string; addresses?: string[];
+  more_addresses?: string[]; macs?: string[]; volumes?: string[]; networks?: string[]; backup_policy?: string;
+  backup_schedule?: string; backup_keep?: string; backup_store?: string; }
 export interface BriefVolume {
   id: number; name: string; state: "offline" | "pending" | "online" | "maintenance" | "failed"; reason: string; driver: string;
   target: string; for_backups: boolean; size_mib: number; free_mib?: number; full_percent: number; missing_on: string[];
@@ -40,7 +41,8 @@ export interface Progress {
   domain?: Record<string, unknown> | null; }
 export interface Problem {
   key: string; severity: string; text: string; subjects: string[]; count: number; since_ms: number; expected: boolean;
-  stops_patching: boolean; remedies?: Remedy[]; message?: string; args?: Record<string, unknown>; }
+  stops_patching: boolean; id?: string; acknowledged?: Acknowledgement; remedies?: Remedy[]; message?: string;
+  args?: Record<string, unknown>; }
 export interface Node {
   id: number; name: string; state: "new" | "up" | "daemon-down" | "left" | "lost" | "off"; state_text: string; why: string;
   reason: string; disk_hangs: boolean; since_ms: number; last_up_ms: number; seen_ms: number; current: boolean; as_of_ms: number;
@@ -101,8 +103,8 @@ export interface Operation {
   | "rule" | "memory" | "wait" | "load" | "headroom" | "preference" | "share"; relief: Relief | null; incarnation?: number;
   clock_ms?: number; index?: number; first?: boolean; message?: string; args?: Record<string, unknown>; }
 export interface Event {
-  id: number; time_ms: number; severity: "info" | "warning" | "error"; subject: string; text: string; op: number;
-  message?: string; args?: Record<string, unknown>; }
+  id: number; time_ms: number; severity: "info" | "warning" | "error"; subject: string; text: string; op: number; vm: number;
+  who: string; changes: ChangedValue[]; message?: string; args?: Record<string, unknown>; }
 export interface Incident {
   id: number; kind: "lost" | "daemon-down" | "storage-lost"; node: number; name: string; lost_ms: number; notice_ms: number;
   reason: string; why: string; over: boolean; end: "open" | "off" | "booted" | "returned" | "removed" | "forced" | "went-on";
@@ -179,6 +181,8 @@ export interface Expiry {
   name: string; until_ms: number; own: boolean; }
 export interface RefusedRequests {
   work: string; reason: string; requests: string[]; }
+export interface Acknowledgement {
+  problem: string; who: string; time_ms: number; reason: string; }
 export interface NodeLoad {
   cpus: number; cpu: number; peak: number; cpu_wait: number; memory_wait: number; io_wait: number; free_mib: number;
   received_kib_s: number; sent_kib_s: number; }
@@ -281,6 +285,8 @@ export interface Relief {
   measure: "none" | "cpu" | "cpu-wait" | "memory-wait" | "memory" | "broken" | "unprotected"; vm: number; before: number;
   expected: number; state: "awaited" | "measured" | "unknown"; measured: number; text: string; message?: string;
   args?: Record<string, unknown>; }
+export interface ChangedValue {
+  object: string; key: string; before: string; after: string; hidden: boolean; }
 export interface Attempt {
   device: string; asked: boolean; first_ms: number; last_ms: number; times: number; off: boolean; text: string; message?: string;
   args?: Record<string, unknown>; }

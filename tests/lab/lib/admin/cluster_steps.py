@@ -188,6 +188,30 @@ class BalanceResume(BalancePause):
         return []
 
 
+class Acknowledge(ForCluster):
+    """Ids differ from lab to lab, so the step takes the first warning that is there when it is done."""
+    command, weight, makes_known = "problem acknowledge", 0.3, True
+    problem = "00000000"
+
+    def words(self, world, before):
+        ids = [one["id"] for one in world.near.ask(do="problems")
+               if "id" in one and one["severity"] == "warning" and ("acknowledged" in one) != self.makes_known]
+        self.problem = ids[0] if ids else self.problem
+        return [self.problem]
+
+    def judge(self, world, model, before, after):
+        """The acknowledgement of a passing warning may have lapsed already, but its event stays."""
+        key = "problem.acknowledged" if self.makes_known else "problem.reopened"
+        if not any(event.get("message") == key and event["who"] for event in world.near.ask(do="events", limit=200)):
+            self.wrong("effect", f"there is no event {key} with a user")
+        if not self.makes_known and any(one["problem"] == self.problem for one in world.near.ask(do="status")["acknowledged"]):
+            self.wrong("effect", "the warning is still acknowledged")
+
+
+class Reopen(Acknowledge):
+    command, makes_known = "problem reopen", False
+
+
 class Balancer(Step):
     """Never drawn: it joins each turn in which the balancer has migrated its VM, as a step beside the others."""
     changes = {"node"}

@@ -50,8 +50,8 @@ static void test_offers(void)
 	static const struct {
 		const char *line, *offers;
 	} cases[] = {
-		{ "", "status events report operation vm backup-policy node volume image switch "
-		      "network fence disarm arm "
+		{ "", "status problem events report operation vm backup-policy node volume image "
+		      "switch network fence disarm arm "
 		      "incident peer replica survives headroom balance rule consolidate plan why "
 		      "why-not cpu create token join validate cluster maintain notify metrics "
 		      "access relay key settings help" },

@@ -183,8 +183,8 @@ static void test_bad(void)
 		{ "show web1",
 		  "did you mean 'operation show', 'vm show', 'node show', 'volume show', 'switch "
 		  "show', …?\n" },
-		{ "list", "did you mean 'operation list', 'vm list', 'backup-policy list', "
-			  "'node list', 'volume list', …?\n" },
+		{ "list", "did you mean 'problem list', 'operation list', 'vm list', "
+			  "'backup-policy list', 'node list', …?\n" },
 		{ "node maintenance n1",
 		  "unknown command 'node maintenance'; did you mean 'node drain NAME'?\n"
 		  "It moves all VMs off the node." },

@@ -127,7 +127,7 @@ static void test_events(void)
 		json_t *all = control_fixture_read(core, cases[i].text, &pages, &refusal);
 
 		CU_ASSERT_EQUAL((int64_t)json_array_size(all), cases[i].last - cases[i].first + 1);
-		CU_ASSERT_EQUAL(pages, json_array_size(all) > 600 ? 2 : 1);
+		CU_ASSERT_EQUAL(pages, json_array_size(all) > 600 ? 3 : 1);
 		CU_ASSERT_EQUAL(json_integer_value(json_object_get(json_array_get(all, 0), "id")),
 				(json_int_t)cases[i].first);
 		json_decref(all);

@@ -73,3 +73,13 @@ tests:
             exp_annotations:
               summary: "VMs that should be running but are not: 1"
               description: Run clusterctl status to see which VMs are down, and why
+  - name: an acknowledged warning is no lasting problem
+    interval: 1m
+    input_series:
+      - {series: 'clusterd_problems{instance="n1",severity="warning"}', values: 1x60 2x60}
+      - {series: 'clusterd_problems_acknowledged{instance="n1",severity="warning"}', values: 1x121}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClusterdLastingProblem"}', eval_time: 50m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClusterdLastingProblem",alertstate="firing"})
+        eval_time: 110m
+        exp_samples: [{labels: '{}', value: 1}]
