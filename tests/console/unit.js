@@ -85,6 +85,16 @@ test("the search for VMs", () => {
     ["Web1,db1", "Web1", "Web1", "db1", ""]);
 });
 
+test("the search finds MAC addresses, all IP addresses and notes", () => {
+  const vm = (name, more) => ({ name, state: "running", owner_name: "n1", to_name: "", tags: [], ...more });
+  const vms = [vm("a", { macs: ["52:54:00:ab:cd:ef"], addresses: ["10.0.0.17"], notes: "Must be stopped for Invoices" }),
+    vm("b", { macs: ["52:54:00:00:00:01"], more_addresses: ["10.0.0.1", "2001:db8::1"] })];
+  const queries = ["52-54-00-AB-CD-EF", "5254.00ab.cdef", "52:54:00", "mac:00:01", "10.0.0.1", "ip:10.0.0.1", "ip:2001:db8::1",
+    "invoice", "stopped", "note:stopped"];
+  assert.deepEqual(queries.map(query => searchVms(vms, query).map(one => one.name).join()),
+    ["a", "a", "a,b", "b", "a,b", "b", "b", "a", "", "a"]);
+});
+
 for (const [words, value, args, options, name, yes] of [
   ["vm accept", null, ["a"], {}, "", []],
   ["vm accept", null, ["a"], { changed: true }, "", []],

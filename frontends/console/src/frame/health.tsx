@@ -3,6 +3,7 @@
 import { isPatching } from "../actions/node";
 import { Remedies } from "../actions/remedies";
 import type { Problem } from "../api/cluster";
+import { command } from "../dialogs/inputs";
 import { openDialog } from "../dialogs/stack";
 import { addFence } from "../forms/fence";
 import { otherPages } from "../lib/elsewhere";
@@ -10,7 +11,7 @@ import { fenceWarning, hasDied, isCurrent, model, named, status } from "../lib/m
 import { path, vmSearchPath } from "../lib/route";
 import { count, person, when } from "../lib/words";
 import { Buttons } from "../ui/actions";
-import { Folded, Mark, Notice, type Tone, toneOf } from "../ui/parts";
+import { Folded, Hint, Mark, Notice, type Tone, toneOf } from "../ui/parts";
 import { BellIcon, Button } from "../ui/patternfly";
 
 const ON_OVERVIEW = 4;
@@ -44,25 +45,52 @@ const lacksClusterBackup = ({ key }: Problem) => key === "cluster-backup" && !st
 const textOf = (problem: Problem) =>
   lacksClusterBackup(problem) ? "The cluster's own records and keys are not backed up." : person(problem.text);
 
+function acknowledge({ id, severity, acknowledged }: Problem) {
+  if (!id || severity !== "warning" || (status().cluster?.feature_level ?? 0) < 4) return false;
+  const inputs = [{ id: "--reason", label: "Reason", help: "Other administrators see it." }];
+  return acknowledged
+    ? command("Reopen", "problem reopen", [id], { title: "Reopen the warning" })
+    : command("Acknowledge", "problem acknowledge", [id], { title: "Acknowledge the warning", inputs });
+}
+
 function Ways({ problem }: { problem: Problem }) {
   const href = placeOf(problem);
   return (
     <>
       <Remedies of={problem.remedies} />
-      <Buttons isQuiet of={[!problem.remedies && lacksFence(problem) && addFence()]} />
+      <Buttons isQuiet of={[!problem.remedies && lacksFence(problem) && addFence(), acknowledge(problem)]} />
       {href && <a href={href}>{isDeath(problem) ? "Show the incident" : "Show"}</a>}
     </>
   );
 }
 
+const whoKnows = ({ acknowledged: known }: Problem) =>
+  known && `Acknowledged by ${person(known.who)}, ${when(known.time_ms)}${known.reason && `: ${known.reason}`}`;
+
+const openProblems = () => model.problems.filter(problem => !problem.acknowledged);
+
 const Lines = ({ problems }: { problems: Problem[] }) =>
   problems.map((problem, i) => (
     <div key={i} className="row problem">
-      <Mark tone={toneFor(problem)} />
-      <div className="text">{textOf(problem)}</div>
+      <Mark tone={problem.acknowledged ? "idle" : toneFor(problem)} />
+      <div className="text">
+        {textOf(problem)}
+        <Hint>{whoKnows(problem)}</Hint>
+      </div>
       <Ways problem={problem} />
     </div>
   ));
+
+function Acknowledged({ startsOpen }: { startsOpen?: boolean }) {
+  const problems = model.problems.filter(problem => problem.acknowledged);
+  return (
+    problems.length > 0 && (
+      <Folded title={count(problems.length, "acknowledged warning")} startsOpen={startsOpen}>
+        <Lines problems={problems} />
+      </Folded>
+    )
+  );
+}
 
 function Stale() {
   const asOf = model.status?.current ? model.look.time_ms : model.status?.as_of_ms;
@@ -96,13 +124,13 @@ const Calm = () =>
   );
 
 export function Health({ isOverview }: { isOverview: boolean }) {
-  const problems = model.lost ? [] : model.problems.filter(problem => isCurrent() || !isQuorum(problem));
+  const problems = model.lost ? [] : openProblems().filter(problem => isCurrent() || !isQuorum(problem));
   const [worst] = problems;
   const folded = problems.slice(isOverview ? ON_OVERVIEW : 1);
   return (
     <div className={isOverview ? "health verdict" : "health"} role="status">
       {(model.lost || model.status?.cluster) && !isCurrent() && <Stale />}
-      {isOverview && isCurrent() && !worst && <Calm />}
+      {isOverview && isCurrent() && !worst && !model.problems.length && <Calm />}
       {worst && (
         <Notice tone={toneFor(worst)} actions={<Ways problem={worst} />}>
           {textOf(worst)}
@@ -114,16 +142,18 @@ export function Health({ isOverview }: { isOverview: boolean }) {
           <Lines problems={folded} />
         </Folded>
       )}
+      {isOverview && !model.lost && <Acknowledged />}
     </div>
   );
 }
 
 export function Bell() {
-  const { length, 0: worst } = model.problems;
+  const { length, 0: worst } = openProblems();
   const body = () => (
     <>
       {isCurrent() ? !model.problems.length && <Calm /> : <Stale />}
-      <Lines problems={model.problems} />
+      <Lines problems={openProblems()} />
+      <Acknowledged startsOpen />
     </>
   );
   return (

@@ -83,7 +83,8 @@ export function fenceWarning(name?: string): string {
 }
 
 /** Most views show only the first problem, so a reminder must not come before a fault. */
-function urgency({ severity, expected, key }: Problem): number {
+function urgency({ severity, expected, key, acknowledged }: Problem): number {
+  if (acknowledged) return -1;
   if (severity === "critical") return 2;
   return expected || /^(cluster-backup|key)\b/.test(key) ? 0 : 1;
 }

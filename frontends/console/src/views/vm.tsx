@@ -13,7 +13,7 @@ import { Buttons } from "../ui/actions";
 import { Badge, Heading, Hint, Loaded, Loading, Notice, Panel, Tabs, Time } from "../ui/parts";
 import { VmBadge, VmPlace, VmProgress } from "../ui/states";
 import { DataTable } from "../ui/table";
-import { RecentEvents } from "./events";
+import { VmHistory } from "./events";
 import { Restarts } from "./incidents";
 import { Operations } from "./operations";
 import { VmBackups } from "./vm_backups";
@@ -131,7 +131,7 @@ function Tab({ vm, tab, answer }: { vm: BriefVm; tab: string; answer: Answer<Who
       return (
         <>
           <Restarts vm={vm.id} shown={3} />
-          <RecentEvents about={`vm ${vm.name}`} vm={vm.name} shown={30} />
+          <VmHistory name={vm.name} />
           <Panel title="Its tasks">
             <Operations matches={one => one.vm === vm.id || (Boolean(one.job) && one.subject === vm.name)} />
           </Panel>
@@ -163,7 +163,7 @@ export function VmView({ vm, tab }: { vm: BriefVm; tab: string }) {
       {whole && <Questions vm={whole} isHeldUp={Boolean(vm.detail)} />}
       {whole?.pending && vm.state !== "stopped" && <PendingEdit vm={whole} />}
       {whole?.warnings
-        .filter(text => text !== model.problems[0]?.text)
+        .filter(text => text !== model.problems.find(problem => !problem.acknowledged)?.text)
         .map(text => (
           <Notice key={text} tone="warn">
             {text}
