@@ -138,6 +138,11 @@ int cmd_vm_set_by_spec(struct ctl *ctl, const struct cli_call *call)
 	size_t used;
 	int exit;
 
+	if (cli_has(call, "next-start") && cli_has(call, "restart")) {
+		error = ctl_error_make(EXIT_USAGE, "invalid", "--next-start leaves the running "
+				       "guest alone, and --restart does not: give one of them");
+		return ctl_fail(ctl, &error);
+	}
 	content_deadline_begin(ctl);
 	vm = spec_ask_vm(ctl, cli_word(call, 0), &error);
 	content_deadline_end();

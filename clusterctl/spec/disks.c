@@ -112,6 +112,7 @@ static bool disk_choose_file(struct spec_plan *plan, const json_t *entry,
 	const char *word = field_text(entry, "file");
 	_cleanup_(freep) char *path = new_disk_resolve(plan->import.volumes, word, ret_error);
 	const struct new_disk *disk = &plan->disks.disks[plan->disks.n];
+	const struct file_wrapping *wrapping;
 
 	if (*field_text(entry, "image") || field_true(entry, "thin") ||
 	    field_number(entry, "size_mib"))
@@ -129,6 +130,11 @@ static bool disk_choose_file(struct spec_plan *plan, const json_t *entry,
 	    cd_image_has_signature(path))
 		return CTL_BLAME(ret_error, "file", "%s is a CD image: name it in the field cd, or "
 				 "set readonly; for a writable disk, set format to raw", word);
+	if (!*field_text(entry, "format") && strcmp(disk->format, "raw") == 0 &&
+	    (wrapping = file_type_wrapping(path)))
+		return CTL_BLAME(ret_error, "file", "%s is a %s file, which a guest would see as "
+				 "a damaged raw disk: copy it with the field image; if it is a raw "
+				 "disk, set format to raw", word, wrapping->name);
 	if ((*field_text(entry, "format") && !field_is(entry, "format", disk->format)) ||
 	    (*field_text(entry, "volume") &&
 	     !field_is(disk->volume, "name", field_text(entry, "volume"))))

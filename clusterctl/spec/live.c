@@ -225,6 +225,11 @@ bool spec_live_decide(struct spec_plan *plan, struct ctl_error *ret_error)
 		return CTL_REFUSE(ret_error, "wrong-state", "another firmware cannot wait for the "
 				  "next start of %s: allow a restart, or stop the VM first",
 				  plan->import.name);
+	if (!runs_on && *field_text(record, "image") &&
+	    spec_wanted(plan->after, plan->before, "firmware"))
+		return CTL_REFUSE(ret_error, "wrong-state", "%s has saved memory, which needs its "
+				  "present firmware: start and stop the VM first",
+				  plan->import.name);
 	if (!field_true(plan->after, "managed") &&
 	    (plan->restarts || json_array_size(plan->steps) || json_object_size(plan->growths)))
 		return CTL_REFUSE(ret_error, "wrong-state",

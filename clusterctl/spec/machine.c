@@ -12,6 +12,7 @@
 #include "clusterctl/spec/plan.h"
 #include "clusterctl/vm/cd_image.h"
 #include "domain/device/boot_order.h"
+#include "domain/device/bus.h"
 #include "domain/device/medium.h"
 #include "domain/device/passthrough.h"
 #include "domain/device/platform.h"
@@ -230,13 +231,14 @@ static bool machine_edit_cd(struct spec_plan *plan, struct ctl_error *ret_error)
 }
 
 /* An order of kinds would boot only the first disk. */
-static bool boots_from_later_disk(const json_t *spec)
+static bool boots_from_later_disk(const struct spec_plan *plan)
 {
-	const json_t *disks = json_object_get(spec, "disks");
+	const json_t *boot = json_object_get(plan->before, "boot"), *disk;
+	size_t i;
 
-	for (size_t i = 1; i < json_array_size(disks); i++)
-		if (field_lists(json_object_get(spec, "boot"),
-				field_text(json_array_get(disks, i), "target")))
+	json_array_foreach(json_object_get(plan->before, "disks"), i, disk)
+		if (field_lists(boot, field_text(disk, "target")) &&
+		    (i > 0 || !field_is(disk, "target", domain_bus_first_disk(plan->hardware))))
 			return true;
 	return false;
 }
@@ -250,7 +252,7 @@ static bool machine_edit_boot(struct spec_plan *plan, struct ctl_error *ret_erro
 	if (wanted && domain_boots_kernel(plan->hardware))
 		ctl_warn("the definition of %s names a kernel, so the boot order has no "
 			 "effect", plan->import.name);
-	if (!wanted || (!(field_lists(wanted, "disk") && boots_from_later_disk(plan->before)) &&
+	if (!wanted || (!(field_lists(wanted, "disk") && boots_from_later_disk(plan)) &&
 			domain_boot_order_set_kinds(plan->hardware, order)))
 		return true;
 	return domain_boot_order_set(plan->hardware, order, why, sizeof(why)) == 0 ||

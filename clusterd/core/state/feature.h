@@ -131,6 +131,7 @@ enum feature {
 	FEATURE_READDRESS = 4,		/* a node's machine returns with other addresses */
 	FEATURE_FORCE_ENDS = 4,		/* a forced stop that did nothing forces no later one */
 	FEATURE_HALT_ENDS_START = 4,	/* no start waits for the end of a cluster stop */
+	FEATURE_OWN_VARIABLES = 4,	/* no edit gives a VM the UEFI variables of another */
 	FEATURE_GUEST_PORTS = 4,	/* the free PCIe ports of a running guest are on record */
 	FEATURE_NETWORKS = 4,		/* switches and networks, and the cards below addresses */
 	FEATURE_GRANTS = 4,		/* roles are granted to users, groups and keys */

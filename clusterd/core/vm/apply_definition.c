@@ -173,15 +173,15 @@ static const char *find_common_state(const Wire__Essence *a, const Wire__Essence
 }
 
 /* The file for the variables is named after the VM, and stays with one that is renamed. */
-static bool state_files_free(struct apply *apply, const Wire__Vm *vm)
+static bool state_files_free(struct apply *apply, const Wire__Vm *vm, const Wire__Essence *essence)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *other = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
 		const char *file = has_former_name(other, vm->name)
-					   ? find_common_state(vm->essence, other->essence)
+					   ? find_common_state(essence, other->essence)
 					   : NULL;
 
-		if (!file)
+		if (!file || other->id == vm->id)
 			continue;
 		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_VM_STATE_OF_RENAMED, file,
 			     other->name, vm->name);
@@ -251,7 +251,7 @@ static bool vm_ok(struct apply *apply, const Wire__Vm *vm)
 		return false;
 	}
 	if (!disks_free(apply, vm->name, vm->essence) || !macs_free(apply, NULL, vm->essence) ||
-	    !state_files_free(apply, vm) ||
+	    !state_files_free(apply, vm, vm->essence) ||
 	    !nodes_there(apply, vm->possible_owners, vm->n_possible_owners) ||
 	    !nodes_there(apply, vm->preferred_owners, vm->n_preferred_owners) ||
 	    !words_good(apply, vm) || !apply_vm_order_ok(apply, vm))
@@ -385,7 +385,8 @@ bool apply_vm_redefinable(struct apply *apply, const Wire__Vm *vm, uint64_t dige
 	}
 	return apply_snapshots_allow(apply, vm, essence) &&
 	       definition_has_room(apply, vm, xml, essence) &&
-	       disks_free(apply, vm->name, essence) && macs_free(apply, vm, essence);
+	       disks_free(apply, vm->name, essence) && macs_free(apply, vm, essence) &&
+	       (!apply_has(apply, FEATURE_OWN_VARIABLES) || state_files_free(apply, vm, essence));
 }
 
 static void take_definition(Wire__Vm *vm, const char *xml, const Wire__Essence *essence)

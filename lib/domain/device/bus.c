@@ -190,10 +190,8 @@ static bool other_is_on_scsi(const xmlNode *disk)
 	return false;
 }
 
-void domain_bus_connect(struct hardware *hardware, const char *target)
+static void give_controller(struct hardware *hardware, xmlNode *disk)
 {
-	xmlNode *disk = edit_find_device(hardware, DISK, target);
-
 	/* Earlier disks without a controller are on libvirt's choice, and the guest knows that. */
 	if (is_on(disk, "scsi") && !bus_controller(hardware, "scsi") && !other_is_on_scsi(disk)) {
 		xmlNode *controller = edit_insert_device(hardware, "controller");
@@ -223,14 +221,14 @@ bool domain_bus_lacks_controller(const struct hardware *live, const struct hardw
  * <boot dev='hd'/> means the first disk of libvirt's list. That list groups the drives by bus, in
  * the order in which the buses appear, and sorts each group by index.
  */
-static const xmlNode *first_hard_disk(const struct hardware *hardware)
+static const xmlNode *first_hard_disk(const struct hardware *hardware, const xmlNode *except)
 {
 	const xmlNode *first = NULL;
 
 	for (const xmlNode *group = dom_child(hardware->devices, "disk"); group && !first;
 	     group = dom_next(group, "disk"))
 		for (const xmlNode *at = group; at; at = dom_next(at, "disk"))
-			if (is_on(at, bus_of_disk(group)) &&
+			if (at != except && group != except && is_on(at, bus_of_disk(group)) &&
 			    text_list_has("disk,lun", dom_attr(at, "device") ?: "disk") &&
 			    (!first || index_of(at) < index_of(first)))
 				first = at;
@@ -259,6 +257,25 @@ static void pin_boot_disk(struct hardware *hardware, const xmlNode *disk)
 	}
 }
 
+const char *domain_bus_first_disk(const struct hardware *hardware)
+{
+	const xmlNode *first = first_hard_disk(hardware, NULL);
+
+	return first ? target_of(first) : "";
+}
+
+void domain_bus_connect(struct hardware *hardware, const char *target)
+{
+	xmlNode *disk = edit_find_device(hardware, DISK, target);
+	const xmlNode *boots = first_hard_disk(hardware, disk);
+
+	give_controller(hardware, disk);
+	/* A new vda before vdb on the same bus is meant to be the first disk. */
+	if (boots && boots != first_hard_disk(hardware, NULL) &&
+	    !(is_on(boots, bus_of_disk(disk)) && strncmp(target_of(boots), target, 2) == 0))
+		pin_boot_disk(hardware, boots);
+}
+
 /* libvirt refuses each of these on another bus. */
 static void drop_bus_parts(xmlNode *disk, const char *bus)
 {
@@ -283,7 +300,7 @@ static void drop_bus_parts(xmlNode *disk, const char *bus)
 void domain_bus_set(struct hardware *hardware, const char *target, const char *bus)
 {
 	xmlNode *disk = edit_find_device(hardware, DISK, target);
-	const xmlNode *boots = first_hard_disk(hardware);
+	const xmlNode *boots = first_hard_disk(hardware, NULL);
 	bool has_iothread = strcmp(bus, "virtio") == 0 && edit_disks_share_iothread(hardware);
 
 	if (is_on(disk, bus))
@@ -292,7 +309,7 @@ void domain_bus_set(struct hardware *hardware, const char *target, const char *b
 	dom_set_attr(dom_child(disk, "target"), "bus", bus);
 	if (has_iothread && dom_child(disk, "driver"))
 		dom_set_attr(dom_child(disk, "driver"), "iothread", "1");
-	domain_bus_connect(hardware, target);
-	if (boots != first_hard_disk(hardware))
+	give_controller(hardware, disk);
+	if (boots != first_hard_disk(hardware, NULL))
 		pin_boot_disk(hardware, boots);
 }

@@ -23,7 +23,9 @@ int domain_bus_check(const struct hardware *hardware, const char *bus, char *ret
 /* Whether a running guest can get and lose disks on that bus. */
 bool domain_bus_has_hotplug(const char *bus);
 
-/* Gives a disk that was just added the controller that it needs. */
+/* The target of the disk that an order of kinds boots; "": there is none. */
+const char *domain_bus_first_disk(const struct hardware *hardware);
+/* Gives a disk that was just added the controller that it needs, and keeps the boot disk. */
 void domain_bus_connect(struct hardware *hardware, const char *target);
 /* Moves a disk to another bus. The guest goes on booting from the same disk. */
 void domain_bus_set(struct hardware *hardware, const char *target, const char *bus);

@@ -107,5 +107,28 @@ static void test_machine(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "Secure Boot"));
 }
 
+static bool boots_after_adding(const char *xml, const char *target, const char *bus,
+			       const char *expected)
+{
+	_cleanup_(domain_edit_freep) struct hardware *hardware = read_hardware(xml);
+	_cleanup_(buf_free) struct buf order = { 0 };
+
+	domain_edit_add_disk(hardware, &(struct edit_disk){ .path = "/new", .format = "raw",
+							    .target = target, .bus = bus });
+	domain_bus_connect(hardware, target);
+	domain_boot_order_read(hardware, &order);
+	return strcmp(buf_str(&order), expected) == 0;
+}
+
+static void test_new_disk_does_not_boot(void)
+{
+#define WITH_CD(disk) GUEST("q35", "<boot dev='hd'/>", DRIVE("cdrom", "sda", "sata", "") disk)
+	CU_ASSERT(boots_after_adding(WITH_CD(HARD_DISK("sdb", "virtio")), "vda", "virtio", "sdb"));
+	CU_ASSERT(boots_after_adding(WITH_CD(HARD_DISK("vda", "virtio")), "sdb", "sata", "vda"));
+	CU_ASSERT(boots_after_adding(WITH_CD(HARD_DISK("vda", "virtio")), "vdb", "virtio", "disk"));
+	CU_ASSERT(boots_after_adding(WITH_CD(HARD_DISK("vdb", "virtio")), "vda", "virtio", "disk"));
+}
+
 UNIT_MAIN("domain/bus", { "same_letters", test_same_letters }, { "scsi", test_scsi },
+	  { "new_disk_does_not_boot", test_new_disk_does_not_boot },
 	  { "boot_disk_stays", test_boot_disk_stays }, { "machine", test_machine })
