@@ -35,6 +35,20 @@ static bool is_of_no_vm(const struct content_users *users, const char *path,
 			  path);
 }
 
+/* The VM whose snapshot has the file, which a merge would rewrite; NULL: there is none. */
+static const char *merger_of(const struct content_users *users, const char *path)
+{
+	const json_t *vm, *snapshot, *layer;
+	size_t v, s, l;
+
+	json_array_foreach(users->vms, v, vm)
+		json_array_foreach(json_object_get(vm, "snapshots"), s, snapshot)
+			json_array_foreach(json_object_get(snapshot, "layers"), l, layer)
+				if (content_users_same(users, path, field_text(layer, "below")))
+					return field_text(vm, "name");
+	return NULL;
+}
+
 static bool has_steady_base(const struct content_users *users, const char *path,
 			    struct ctl_error *ret_error)
 {
@@ -42,7 +56,8 @@ static bool has_steady_base(const struct content_users *users, const char *path,
 
 	add_parts(path, &below);
 	for (size_t i = 0; i < below.count && i < PRESENT_CHAIN_MAX; i++) {
-		const char *writer = content_users_writer(users, below.items[i]);
+		const char *writer = content_users_writer(users, below.items[i])
+					     ?: merger_of(users, below.items[i]);
 
 		if (writer)
 			return CTL_BLAME(ret_error, path,
@@ -69,10 +84,15 @@ static bool is_spared_by(const struct content_users *users, const struct argv *p
 		const char *path = paths->items[p / parts.count];
 		_cleanup_(freep) char *other = file_path_above(path);
 
-		if (!content_users_same(users, path, parts.items[p % parts.count]) ||
-		    (strcmp(directory, other) == 0 && overlay_is_outdated(image, path) &&
-		     !argv_has(paths, image)))
+		if (!content_users_same(users, path, parts.items[p % parts.count]))
 			continue;
+		if (strcmp(directory, other) == 0 && overlay_is_outdated(image, path) &&
+		    !argv_has(paths, image)) {
+			ctl_warn("%s is built on %s, but is older, and so counts as merged. If it "
+				 "was only copied earlier, it has the newest data: do not start the "
+				 "VM, and use that image instead", image, path);
+			continue;
+		}
 		return CTL_BLAME(ret_error, path,
 				 "%s is built on %s, and a VM that writes to the lower image would "
 				 "destroy the upper one: use only the newest image of a chain, as "

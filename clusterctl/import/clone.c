@@ -461,6 +461,9 @@ static bool clone_choose_snapshot(struct clone *clone, struct ctl_error *ret_err
 	if (*field_text(clone->chosen, "image"))
 		ctl_say("- the snapshot's memory is not copied, so the clone starts as after a "
 			"power failure");
+	else if (clone->chosen && !field_true(clone->chosen, "frozen"))
+		ctl_say("- if the VM was running when the snapshot was taken, the clone starts as "
+			"after a power failure");
 	return clone->chosen;
 }
 

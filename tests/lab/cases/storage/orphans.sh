@@ -15,6 +15,9 @@ on_node qemu-io -c 'write -P 7 1M 64k' "$top"
 on_node ln -s "$top" /clusterstorage/link.qcow2
 refused 1 'already used by gone' add_small thief --disk /clusterstorage/link.qcow2
 refused 1 'already used by gone' add_small thief --disk "$base"
+on_node cp "$top" /clusterstorage/copy.qcow2
+refused 1 'which gone writes to' add_small thief --disk /clusterstorage/copy.qcow2
+on_node rm /clusterstorage/copy.qcow2
 done_ ctl vm remove gone --yes
 
 note "only the top of a chain"
