@@ -89,8 +89,8 @@ static bool is_spared_by(const struct content_users *users, const struct argv *p
 		if (strcmp(directory, other) == 0 && overlay_is_outdated(image, path) &&
 		    !argv_has(paths, image)) {
 			ctl_warn("%s is built on %s, but is older, and so counts as merged. If it "
-				 "was only copied earlier, it has the newest data: do not start the "
-				 "VM, and use that image instead", image, path);
+				 "was only copied earlier, it has the newest data: do not start "
+				 "the VM, and use that image instead", image, path);
 			continue;
 		}
 		return CTL_BLAME(ret_error, path,

@@ -348,7 +348,7 @@ export interface BackupPolicy {
   tag: string; schedule: string; store: string; keep: string; }
 export interface Turn {
   node: number; node_name: string; step: "waiting" | "preparing" | "draining" | "patching" | "rebooting" | "checking"
-  | "returning" | "done" | "skipped"; since_ms: number; reason: string; waits_for: number; was_drained: boolean; }
+  | "returning" | "done" | "skipped"; since_ms: number; reason: string; waits_for: number; tries: number; was_drained: boolean; }
 export interface SoakTestResults {
   writes: number; lost_writes: number; moves: number; pairs: number; cuts: number; pause_median_ms: number; pause_p99_ms: number;
   pause_max_ms: number; failover_max_ms: number; stall_max_ms: number; faults: number; findings: string[]; }
