@@ -168,11 +168,25 @@ static int run_bridge(char **argv)
 	return fail_to_start(path);
 }
 
+/* A directory's user with the id of a local account would pass for that account in the bridge. */
+static bool is_taken_for_another(void)
+{
+	const struct passwd *user = getpwuid(getuid());
+
+	if (!user || strcmp(user->pw_shell, CONFINING_SHELL) == 0)
+		return false;
+	fprintf(stderr, "clusterd-shell: the user id %u belongs to %s, who has another shell: give "
+		"the directory's user an id of its own\n", user->pw_uid, user->pw_name);
+	return true;
+}
+
 int main(int argc, char **argv)
 {
 	if (argc < 1)
 		return EXIT_REFUSED;
 	if (strcmp(basename(argv[0]), "cockpit-bridge") == 0)
 		return is_confined() ? run_confined_bridge() : run_bridge(argv);
+	if (is_taken_for_another())
+		return EXIT_REFUSED;
 	return is_confined() ? refuse_shell(argc, argv) : run_shell(argv);
 }

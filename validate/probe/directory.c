@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/argv.h"
 #include "base/cleanup.h"
@@ -44,8 +45,32 @@ static void read_options(const char *root, const char *path, struct findings *op
 	}
 }
 
-static void read_sssd(const char *root, struct findings *options)
+static bool stat_in(const char *root, const char *path, struct stat *ret)
 {
+	_cleanup_(freep) char *whole = mem_printf("%s/%s", root, path);
+
+	return stat(whole, ret) == 0;
+}
+
+/* Why the running sssd may not follow the file, for free(); NULL: it does. */
+static char *doubt_file(const char *root, const char *path)
+{
+	struct stat file, pid;
+
+	if (!stat_in(root, path, &file))
+		return NULL;
+	if (file.st_mode & 027)
+		return mem_printf("sssd ignores /%s, which is not private: run chmod 600", path);
+	if ((stat_in(root, "run/sssd.pid", &pid) || stat_in(root, "run/sssd/sssd.pid", &pid)) &&
+	    file.st_mtime > pid.st_mtime)
+		return mem_printf("sssd has not read the last change of /%s: restart sssd", path);
+	return NULL;
+}
+
+/* Returns the first doubt about a file, for free(). */
+static char *read_sssd(const char *root, struct findings *options)
+{
+	char *doubt = doubt_file(root, "etc/sssd/sssd.conf");
 	_cleanup_(argv_free) struct argv parts = { 0 };
 	DIR *dir = file_dir(root, "etc/sssd/conf.d");
 
@@ -56,8 +81,11 @@ static void read_sssd(const char *root, struct findings *options)
 		closedir(dir);
 	argv_sort(&parts);
 	read_options(root, "etc/sssd/sssd.conf", options);
-	for (size_t i = 0; i < parts.count; i++)
+	for (size_t i = 0; i < parts.count; i++) {
 		read_options(root, parts.items[i], options);
+		doubt = doubt ?: doubt_file(root, parts.items[i]);
+	}
+	return doubt;
 }
 
 /* The last value counts. Returns "" for an option that is not set. */
@@ -95,6 +123,14 @@ static bool is_enabled(const struct findings *options, const char *section)
 
 #define ALL_LOG_IN "all of its users may log in, because "
 
+/* Another filter, such as (objectClass=user), may admit everybody. */
+static bool tests_membership(const struct findings *options, const char *section, const char *name)
+{
+	const char *filter = option(options, section, name);
+
+	return strcasestr(filter, "memberOf") && !strpbrk(filter, "!*");
+}
+
 static const char *judge_logins(const char *root, const struct findings *options,
 				const char *section)
 {
@@ -114,12 +150,15 @@ static const char *judge_logins(const char *root, const struct findings *options
 							  : "yes";
 	}
 	if (strcmp(provider, "deny") == 0 ||
-	    (strcmp(provider, "ad") == 0 && *option(options, section, "ad_access_filter")))
+	    (strcmp(provider, "ad") == 0 && tests_membership(options, section, "ad_access_filter")))
 		return "yes";
 	if (strcmp(provider, "ldap") == 0) {
 		const char *order = option(options, section, "ldap_access_order");
 
-		if (!*order || strstr(order, "filter"))
+		/* Without a filter, sssd admits nobody. */
+		if ((!*order || strstr(order, "filter")) &&
+		    (!*option(options, section, "ldap_access_filter") ||
+		     tests_membership(options, section, "ldap_access_filter")))
 			return "yes";
 	}
 	return "all of its users may log in, unless rules in the directory refuse them; these "
@@ -146,8 +185,8 @@ static void examine_sssd(const char *root, struct findings *findings)
 {
 	_cleanup_(findings_free) struct findings options = { 0 };
 	_cleanup_(argv_free) struct argv seen = { 0 };
+	_cleanup_(freep) char *doubt = read_sssd(root, &options);
 
-	read_sssd(root, &options);
 	for (size_t i = 0; i < options.n; i++) {
 		const char *section = options.items[i].of, *name, *flaw;
 
@@ -161,6 +200,10 @@ static void examine_sssd(const char *root, struct findings *findings)
 		flaw = find_shell_flaw(&options, section);
 		if (flaw)
 			findings_add(findings, "shell-guard", "", "the users of %s %s", name, flaw);
+	}
+	if (doubt) {
+		findings_add(findings, "directory", "sssd", "%s", doubt);
+		findings_add(findings, "shell-guard", "", "%s", doubt);
 	}
 }
 

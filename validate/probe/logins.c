@@ -144,9 +144,16 @@ static void add_local_users(struct search *search)
 	FILE *file = fopen(path, "re");
 
 	for (const struct passwd *user; file && (user = fgetpwent(file));) {
-		bool is_confined = strcmp(user->pw_shell, CONFINING_SHELL) == 0;
+		/* Such a line takes in users of NIS, and may lack all other fields. */
+		bool is_compat = strchr("+-", user->pw_name[0]) || !user->pw_shell || !user->pw_dir;
+		bool is_confined = !is_compat && strcmp(user->pw_shell, CONFINING_SHELL) == 0;
 		_cleanup_(freep) char *why = NULL;
 
+		if (is_compat && !search->flaw)
+			search->flaw = mem_strdup("users of NIS may have a shell; only sssd can be "
+						  "checked");
+		if (is_compat)
+			continue;
 		if (is_confined ? directory_is_safe_home(user->pw_dir) : is_service(user))
 			continue;
 		why = is_confined ? mem_printf("%s may run programs from the home directory %s",

@@ -55,6 +55,13 @@ static void check_part(const struct scene *scene, const char *seen, const char *
 	CU_FAIL("finding");
 }
 
+static void set_mode(const char *root, const char *path, mode_t mode)
+{
+	_cleanup_(freep) char *whole = mem_printf("%s/%s", root, path);
+
+	chmod(whole, mode);
+}
+
 static void play(const struct scene *scene)
 {
 	_cleanup_(findings_free) struct findings found = { 0 };
@@ -66,6 +73,8 @@ static void play(const struct scene *scene)
 	fake_root_put(root, scene->path, scene->text);
 	sshd = mem_printf("%s/usr/sbin/sshd", root);
 	CU_ASSERT_EQUAL(chmod(sshd, 0755), 0);
+	set_mode(root, "etc/sssd/sssd.conf", 0600);
+	set_mode(root, PART, 0600);
 	probe_logins(&(struct probe_place){ .root = root }, &found);
 	check_part(scene, findings_value(&found, "directory"), scene->directory);
 	check_part(scene, findings_value(&found, "shell-guard"), scene->guard);
@@ -85,7 +94,13 @@ static void test_directories(void)
 		{ PART, DOMAIN "simple_allow_groups =\n", "is empty", "yes" },
 		{ PART, DOMAIN "simple_allow_groups = Domain Users@lab\n", "Domain Users", "yes" },
 		{ PART, DOMAIN "access_provider = ad\n", "cannot be checked", "yes" },
-		{ PART, DOMAIN "access_provider = ad\nad_access_filter = (a=b)\n", "yes", "yes" },
+		{ PART, DOMAIN "access_provider = ad\nad_access_filter = (a=b)\n",
+		  "cannot be checked", "yes" },
+		{ PART, DOMAIN "access_provider = ad\nad_access_filter = (memberOf=cn=dba)\n",
+		  "yes", "yes" },
+		{ PART, DOMAIN "access_provider = ldap\nldap_access_filter = (objectClass=user)\n",
+		  "cannot be checked", "yes" },
+		{ "etc/sssd/conf.d/open.conf", "", "yes", "not private" },
 		{ PART, DOMAIN "access_provider = ldap\n", "yes", "yes" },
 		{ PART, DOMAIN "access_provider = ldap\nldap_access_order = expire\n",
 		  "cannot be checked", "yes" },
@@ -113,6 +128,7 @@ static void test_shells(void)
 		{ "usr/sbin/sshd", "#!/bin/sh\necho usepam yes; echo pamservicename own\n", "yes",
 		  "does not use" },
 		{ "usr/sbin/sshd", "#!/bin/sh\necho usepam yes; exit 1\n", "yes", "sshd -T fails" },
+		{ "etc/passwd", "root:x:0:0::/root:/bin/bash\n+\n", "yes", "users of NIS" },
 		{ SHELL_GROUPS_FILE, "no such group\n", "yes", "no such group of" },
 		{ "etc/passwd",
 		  "ann:x:1000:100::/:/usr/sbin/nologin\nbob:x:1001:100::/home/bob:" CONFINING_SHELL
