@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -61,7 +62,7 @@ static size_t find_earliest(const struct state *state, struct earliest ret[KINDS
  * The first expiry of the keys that are near it at that time; 0: none is. A key for less than a
  * week is meant to expire, and one for a month must not be a problem for most of its life.
  */
-static uint64_t api_key_expiry(const struct state *state, uint64_t at_ms)
+static uint64_t api_key_expiry(const struct state *state, uint64_t at_ms, unsigned *ret_count)
 {
 	uint64_t first_ms = 0;
 
@@ -70,8 +71,12 @@ static uint64_t api_key_expiry(const struct state *state, uint64_t at_ms)
 
 		if (!key || key->until_ms < key->added_ms + 7 * DAY_MS)
 			continue;
-		if (at_ms + MIN((key->until_ms - key->added_ms) / 4, API_KEY_LEAD_MS) >=
-			    key->until_ms && (!first_ms || key->until_ms < first_ms))
+		if (at_ms + MIN((key->until_ms - key->added_ms) / 4, API_KEY_LEAD_MS) <
+		    key->until_ms)
+			continue;
+		if (ret_count)
+			++*ret_count;
+		if (!first_ms || key->until_ms < first_ms)
 			first_ms = key->until_ms;
 	}
 	return first_ms;
@@ -87,7 +92,7 @@ json_t *key_faults_expiries(const struct view *view)
 	for (size_t i = 0; i < n; i++)
 		json_array_append_new(list, view_part(&view_expiry, view, kinds[i].expiry));
 	of_keys.name = (char *)API_KEY_NAME;
-	of_keys.until_ms = api_key_expiry(view->source->state, INT64_MAX);
+	of_keys.until_ms = api_key_expiry(view->source->state, INT64_MAX, NULL);
 	if (of_keys.until_ms)
 		json_array_append_new(list, view_part(&view_expiry, view, &of_keys));
 	return list;
@@ -152,7 +157,8 @@ json_t *key_faults_list(const struct view *view)
 	const struct state *state = view->source->state;
 	const Wire__BackupKeys *keys =
 		state_cluster(state) ? state_cluster(state)->backup_keys : NULL;
-	uint64_t now_ms = view->source->wall_ms, key_ms = api_key_expiry(state, now_ms);
+	unsigned keys_n = 0;
+	uint64_t now_ms = view->source->wall_ms, key_ms = api_key_expiry(state, now_ms, &keys_n);
 	struct earliest kinds[KINDS_MAX];
 	size_t n = find_earliest(state, kinds);
 	char time[TEXT_QUANTITY_SIZE];
@@ -170,11 +176,17 @@ json_t *key_faults_list(const struct view *view)
 					       remedy_for(one)));
 	}
 	/* Readers see the status, but not the names of keys. */
-	if (key_ms)
-		add_problem(list, API_KEY_NAME,
-			    mem_printf(key_ms > now_ms ? MSG_KEYS_API_KEY_EXPIRES
-						       : MSG_KEYS_API_KEY_EXPIRED,
-				       distance(time, key_ms, now_ms)));
+	if (key_ms) {
+		struct buf text = { 0 };
+
+		buf_printf(&text, key_ms > now_ms ? MSG_KEYS_API_KEY_EXPIRES
+						  : MSG_KEYS_API_KEY_EXPIRED,
+			   distance(time, key_ms, now_ms));
+		/* Each further key makes this a new problem, which nobody has acknowledged. */
+		if (keys_n > 1)
+			buf_printf(&text, "; %u keys are affected", keys_n);
+		add_problem(list, API_KEY_NAME, buf_steal_str(&text));
+	}
 	add_problem(list, "rekey", key_faults_of_rekey(view->source));
 	if (keys && keys->encrypts && keys->exposed && !rekey_is_running(state))
 		add_problem(list, "backups", mem_strdup(MSG_KEYS_BACKUP_KEY_OLD));

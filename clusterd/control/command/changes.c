@@ -56,7 +56,7 @@ static const char *definition_in(const Wire__Command *command, const char **ret_
 	}
 }
 
-/* Apply refuses these commands if the definition is no longer the one that is compared here. */
+/* The old values are those that this node has now, also if another edit is applied first. */
 void command_list_changes(struct command_builder *builder)
 {
 	const char *name = "", *xml = definition_in(builder->command, &name);

@@ -66,7 +66,7 @@ static const struct fact_row fence_rows[] = {
 	{ "agent" }, { "timeout", "timeout_s", SECONDS }, { "secrets", "secret", SEALED }, { 0 },
 };
 static const struct fact_row channel_rows[] = { { "secrets", "secret", SEALED }, { 0 } };
-static const struct fact_row key_rows[] = { { "role" }, { "from", "networks" }, { 0 } };
+static const struct fact_row key_rows[] = { { "role" }, { 0 } };
 static const struct fact_row cluster_rows[] = {
 	{ "feature level", "feature_level" }, { "disk witness", "disk_witness.chosen", VOLUME },
 	{ "backup encryption", "backup_keys.encrypts" }, { "token", "ring.token_ms", MILLISECONDS },
@@ -222,10 +222,11 @@ static void add_object(struct listing *listing, const char *kind, const char *na
 		add_row_fact(listing, rows, record);
 }
 
-static void add_params(struct listing *listing, Wire__Param *const *params, size_t n)
+static void add_params(struct listing *listing, Wire__Param *const *params, size_t n,
+		       bool are_secret)
 {
 	for (size_t i = 0; i < n; i++)
-		add_fact(listing, params[i]->key, params[i]->value);
+		add_fact(listing, params[i]->key, params[i]->value)->is_secret = are_secret;
 }
 
 static void add_texts(struct listing *listing, const char *key, char *const *texts, size_t n)
@@ -281,7 +282,7 @@ static void list_fence(struct listing *listing, const Wire__Fence *fence)
 	_cleanup_(buf_free) struct buf nodes = { 0 };
 
 	add_object(listing, "fence device", fence->name, fence_rows, fence);
-	add_params(listing, fence->params, fence->n_params);
+	add_params(listing, fence->params, fence->n_params, false);
 	for (size_t i = 0; i < fence->n_targets; i++)
 		buf_printf(&nodes, "%s%s%s%s", i ? "," : "",
 			   node_name(listing->state, fence->targets[i]->node),
@@ -318,7 +319,8 @@ static void list_setting(struct listing *listing, uint64_t id, const Wire__Setti
 	if (record && record->channel) {
 		add_object(listing, "channel", record->channel->name, channel_rows,
 			   record->channel);
-		add_params(listing, record->channel->params, record->channel->n_params);
+		/* Readers see events, and an address is often all that it takes to send to it. */
+		add_params(listing, record->channel->params, record->channel->n_params, true);
 	}
 }
 

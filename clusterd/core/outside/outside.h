@@ -20,7 +20,8 @@ enum {
 	OUTSIDE_OUTBOX = 12000,
 	OUTSIDE_NOTICES = 13000,	OUTSIDE_NOTICES_MAX = 256,	/* a ring, by number */
 	OUTSIDE_GRANTS = 20000,
-	OUTSIDE_ACKNOWLEDGEMENTS = 82000, OUTSIDE_ACKNOWLEDGEMENTS_MAX = 32,
+	/* The status lists up to 20 problems of a kind, so these can never hide all of them. */
+	OUTSIDE_ACKNOWLEDGEMENTS = 82000, OUTSIDE_ACKNOWLEDGEMENTS_MAX = 16,
 };
 
 /* By their place, from 0 to below the limit; NULL: it is free. */

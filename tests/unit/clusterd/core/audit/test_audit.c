@@ -189,7 +189,7 @@ static void test_other_records(void)
 		{ "{'backup_policy_set':{'tag':'t','remove':true}}",
 		  "cluster [backup policy t, schedule: 03:00 -> (none)]" },
 		{ "{'channel_set':{'channel':{'name':'c','params':[{'key':'to','value':'a@b'}]}}}",
-		  "cluster [channel c, to: (none) -> a@b]" },
+		  "cluster [channel c, to: changed (not recorded)]" },
 		{ "{'channel_set':{'what':'test','channel':{'name':'c'}}}", "cluster" },
 		{ "{'vm_move':{'name':'a','to':3}}", "vm a" },
 	};
@@ -205,7 +205,7 @@ static void test_other_records(void)
 	command->channel_set->channel->secret = (ProtobufCBinaryData){ 4, mem_dup("hush", 4) };
 	CU_ASSERT(!propose(command));
 	expect_events("cluster [channel c, secrets: changed (not recorded)] "
-		      "[channel c, to: a@b -> c@d]");
+		      "[channel c, to: changed (not recorded)]");
 }
 
 static void test_changes_that_follow(void)
