@@ -110,10 +110,12 @@ static void desk_open(struct desk *desk, uint8_t who)
 		.overview = overview_new(),
 		.untrusted_n = !(who & 1),
 	};
+	desk->operator.directory = directory_new(&desk->runtime, NULL, NULL, NULL);
 	desk->client = mem_new(struct client);
 	*desk->client = (struct client){ .operator = &desk->operator, .fd = pair[0],
 					 .unsent_fd = -1, .id = json_null(),
 					 .peer = { .trusted = who & 1 } };
+	desk->client->access.of_groups = who & 1 ? ROLE_ADMINISTRATOR : ROLE_NONE;
 	snprintf(desk->client->peer.name, sizeof(desk->client->peer.name), "somebody(7)");
 	desk->operator.clients = desk->client;
 	fuzz_must(qb_loop_poll_add(loop, QB_LOOP_MED, pair[0], POLLIN, desk->client,
@@ -127,6 +129,7 @@ static void desk_close(struct desk *desk)
 	control_client_free(desk->client);
 	runtime_timer_stop(desk->operator.runtime, &desk->operator.overview_timer);
 	runtime_timer_stop(desk->operator.runtime, &desk->operator.turn_timer);
+	directory_free(desk->operator.directory);
 	overview_free(desk->operator.overview);
 	tally_free(&desk->operator.tally);
 	close(desk->fd);

@@ -130,7 +130,9 @@ static void test_files(void)
 	fake_daemon_play(&(struct scene){
 		.line = odd,
 		.script = { { "{\"do\":\"vm-disk-add\",\"plan\":true}", SAYS("") }, NO_VOLUMES,
+			    { "{\"do\":\"jobs\"}", { OK("[]") } },
 			    { "{\"do\":\"vms\"}", { OK("[]") } },
+			    { "{\"do\":\"status\"}", { OK("{}") } },
 			    { "{\"do\":\"vm-disk-add\",\"format\":\"raw\"}", SAYS("done") } },
 		.err = "done\n" });
 	CU_ASSERT_EQUAL(access(raw, F_OK), 0);

@@ -324,6 +324,7 @@ static void test_former_vlan(void)
 	DONE(network("change", "lab", "switch=lan"));
 }
 
+/* Returns the new definition, or the refusal. */
 static const char *revert(const char *xml, const char *image)
 {
 	_cleanup_(wire_freep) Wire__Vm *vm = wire_dup(&web1()->base);
@@ -331,7 +332,7 @@ static const char *revert(const char *xml, const char *image)
 					       .who = "root", .warning = &warning };
 	json_auto_t *request = json_pack("{s:s,s:s,s:s,s:s}", "do", "vm-snapshot-revert", "name",
 					 "web1", "snapshot", "old", "xml", xml);
-	struct api_error refusal;
+	static struct api_error refusal;
 
 	if (!vm->n_snapshots) {
 		vm->snapshots = mem_new_array(Wire__VmSnapshot *, 1);
@@ -341,7 +342,8 @@ static const char *revert(const char *xml, const char *image)
 	wire_set(&vm->snapshots[0]->image, image);
 	control_fixture_load(core, WIRE__TABLE__TABLE_VM, vm->id, &vm->base);
 	wire_free(steal_ptr(last));
-	CU_ASSERT_FATAL(command_make("vm-snapshot-revert", request, &source, &last, &refusal) == 0);
+	if (command_make("vm-snapshot-revert", request, &source, &last, &refusal) < 0)
+		return refusal.text;
 	return last->snapshot_ask->xml;
 }
 
@@ -363,10 +365,13 @@ static void test_older_than_name(void)
 
 	CU_ASSERT_PTR_NOT_NULL(strstr(revert(definition("br0", 20, NULL), ""), "=dmz/br0/30"));
 	CU_ASSERT(said_has(buf_str(&warning), SAID(MSG_NETWORK_CARD_FOLLOWS)));
-	CU_ASSERT_PTR_NOT_NULL(strstr(revert(definition("br0", 20, NULL), "/m"), "=dmz/br0/20"));
-	CU_ASSERT(said_has(buf_str(&warning), SAID(MSG_NETWORK_CARD_STAYS)));
+	CU_ASSERT(said_has(revert(definition("br0", 20, NULL), "/m"),
+			   SAID(MSG_NETWORK_CARD_IN_OTHER)));
 	CU_ASSERT_PTR_NOT_NULL(
 		strstr(revert(definition("br0", 20, "lab/br0/20"), ""), "=lab/br0/20"));
+	DONE(network("change", "lab", "vlan=40"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(revert(definition("br0", 20, NULL), "/m"), "=dmz/br0/20"));
+	CU_ASSERT(said_has(buf_str(&warning), SAID(MSG_NETWORK_CARD_STAYS)));
 }
 
 /* This is what replica add advises for a card that is older than its network. */
