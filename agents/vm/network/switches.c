@@ -139,8 +139,11 @@ static bool build_switch(Wire__SwitchOrder *order, Wire__NodeFacts *facts)
 		switch_plan_vlans(order, plan.uplink, &vlans);
 	is_done = iproute_run("ip", &plan.commands, why, sizeof(why));
 	if (!iproute_run("bridge", &vlans, is_done ? why : unused, sizeof(why)) || !is_done)
-		buf_printf(&plan.problem, "%sits interfaces could not be set up: %s",
-			   plan.problem.len ? "; " : "", why);
+		buf_printf(&plan.problem, "%sits interfaces could not be set up%s: %s",
+			   plan.problem.len ? "; " : "",
+			   strstr(why, "not supported") || strstr(why, "Unknown device type")
+				   ? ", perhaps because the kernel lacks bonds or VLAN filtering"
+				   : "", why);
 	if (plan.problem.len) {
 		_cleanup_(freep) char *problem = buf_steal_str(&plan.problem);
 

@@ -179,6 +179,24 @@ static bool bridges_are_fit(struct apply *apply, const Wire__Network *network,
 	return true;
 }
 
+static void warn_of_unbuilt(struct apply *apply, const Wire__Switch *switch_)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(apply->state, WIRE__TABLE__TABLE_NODE, i);
+		const Wire__SwitchState *built = switch_state(node, switch_->id);
+
+		if (built && *built->problem)
+			nodes |= vm_phase_bit((uint32_t)node->id);
+	}
+	nodes_say(apply->state, nodes, &names);
+	if (nodes && !*apply->warning)
+		record_linef(apply->warning, sizeof(apply->warning), MSG_NETWORK_SWITCH_UNBUILT,
+			     switch_->name, buf_str(&names), switch_->name);
+}
+
 static void networks_put(struct apply *apply, Wire__Cluster *cluster, Wire__Network *network)
 {
 	const Wire__NetworkSet *set = apply->command->network_set;
@@ -190,6 +208,7 @@ static void networks_put(struct apply *apply, Wire__Cluster *cluster, Wire__Netw
 			return;
 	if (!network_has_place(apply, network) || !bridges_are_fit(apply, network, old))
 		return;
+	warn_of_unbuilt(apply, switch_with_id(apply->state, network->switch_id));
 	switch_name = switch_with_id(apply->state, network->switch_id)->name;
 	if (network->vlan)
 		snprintf(apply->text, sizeof(apply->text), MSG_NETWORK_IS_TAGGED, set->name,

@@ -6,6 +6,7 @@
 #include "clusterd/core/network/vlan_proof.h"
 #include "clusterd/core/network/proof_judge.h"
 #include "clusterd/core/state/feature.h"
+#include "messages/network.h"
 #include "messages/network_proof.h"
 #include "messages/vm.h"
 #include "tests/trace/world.h"
@@ -295,6 +296,8 @@ static void test_missing_card(void)
 	pass(world, REPORT_MS);
 	CU_ASSERT(*switch_state(state_node(state_of(world), 3), orders[3]->switch_id)->problem);
 	CU_ASSERT_FALSE(orders[3]->unbuilt);
+	change(world, false, true, "web", "vlan", "30");
+	CU_ASSERT(said_has(world_marked_verdict(world)->warning, SAID(MSG_NETWORK_SWITCH_UNBUILT)));
 	world_free(world);
 }
 
