@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "clusterctl/client/selection.h"
 #include "clusterctl/cmdtable/commands.h"
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
@@ -60,6 +61,15 @@ static const char *take_tag(const struct cli_call *call, struct ctl_error *ret_e
 	return NULL;
 }
 
+static bool role_is_known(const char *role, struct ctl_error *ret_error)
+{
+	if (role_named(role) || strcmp(role, "owner") == 0)
+		return true;
+	*ret_error = ctl_error_input(EXIT_USAGE, role, "the role must be reader, owner, operator "
+				     "or administrator, not '%s'", role);
+	return false;
+}
+
 /* A grant may be older than its user, so a name that is unknown here is no error. */
 static void warn_of_unknown_name(const char *who)
 {
@@ -77,7 +87,7 @@ int cmd_access_grant(struct ctl *ctl, const struct cli_call *call)
 	struct ctl_error error = { 0 };
 	const char *tag = take_tag(call, &error);
 
-	if (!tag)
+	if (!tag || !role_is_known(cli_word(call, 1), &error))
 		return ctl_fail(ctl, &error);
 	warn_of_unknown_name(change.name);
 	if (*tag && grantee_is_valid(change.name))
@@ -129,6 +139,21 @@ static bool add_user(json_t *request, const char *name, struct ctl_error *ret_er
 	for (int i = 0; i < n; i++)
 		json_array_append_new(list, json_integer(gids[i]));
 	json_object_set_new(request, "gids", list);
+	return true;
+}
+
+/* The request is about a user who has no grant of their own, and is in no other group. */
+static bool add_group(json_t *request, const char *name, struct ctl_error *ret_error)
+{
+	const struct group *group = getgrnam(name);
+
+	if (!group) {
+		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such", "this node knows no group "
+					    "'%s': name a group as getent group does", name);
+		return false;
+	}
+	json_object_set_new(request, "uid", json_integer(UINT32_MAX - 1));
+	json_object_set_new(request, "gids", json_pack("[I]", (json_int_t)group->gr_gid));
 	return true;
 }
 
@@ -185,13 +210,20 @@ int cmd_access_check(struct ctl *ctl, const struct cli_call *call)
 	_cleanup_(table_freep) struct table *table = table_new_plain(2);
 	const char *who = cli_word(call, 0), *vm = cli_word(call, 1);
 	const char *key = who ? grantee_name(who, "key:") : NULL;
+	const char *group = who ? grantee_name(who, "group:") : NULL;
+	const char *user = who && !key && !group ? grantee_name(who, "user:") ?: who : NULL;
 	json_auto_t *request = json_pack("{s:s,s:s*,s:s*}", "do", "access", "key", key, "name", vm);
 	struct ctl_error error = { 0 };
 	json_auto_t *access = NULL;
 	const json_t *grant;
 	size_t i;
 
-	if ((who && !key && !add_user(request, grantee_name(who, "user:") ?: who, &error)) ||
+	if (vm && selection_is(vm)) {
+		error = ctl_error_input(EXIT_USAGE, vm, "access check takes the name of one VM");
+		return ctl_fail(ctl, &error);
+	}
+	if ((group && !add_group(request, group, &error)) ||
+	    (user && !add_user(request, user, &error)) ||
 	    !ctl_ask_object(ctl, json_incref(request), &access, &error))
 		return ctl_fail(ctl, &error);
 	if (ctl->json)

@@ -47,9 +47,9 @@ static const struct cli_command commands[] = {
 		.args = { { "WHO", CLI_TEXT, CLI_OPTIONAL }, { "NAME", CLI_VM, CLI_OPTIONAL } },
 		.run = cmd_access_check,
 		.brief = "show what somebody may do, and by which grant",
-		.help = "Shows the role and the grants that a user or key:NAME has on this node, "
-			"by default your own. With the NAME of a VM, it also shows what they may "
-			"do to that VM.",
+		.help = "Shows the role and the grants that a user, group:NAME or key:NAME has on "
+			"this node, by default your own. With the NAME of a VM, it also shows what "
+			"they may do to that VM.",
 		.example = "  clusterctl access check alice db1",
 	},
 	{

@@ -1058,9 +1058,11 @@ bool import_check_name(const struct import *import, struct ctl_error *ret_error)
 			   &vm, &error)) {
 		json_decref(vm);
 		*ret_error = ctl_error_make(EXIT_FAILED, "exists",
-					    "a VM named '%s' already exists: choose another name "
-					    "with --name",
-					    import->name);
+					    "a VM named '%s' already exists: choose another name%s",
+					    import->name,
+					    cli_option(import->call->cli, import->call->command,
+						       "name", strlen("name"))
+						    ? " with --name" : "");
 		return ctl_error_blame(ret_error, import->name);
 	}
 	if (error.exit == EXIT_NO_SUCH) {

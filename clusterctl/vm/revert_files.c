@@ -131,8 +131,9 @@ static struct ctl_error revert_refuse_definition(const json_t *snapshot, int err
 
 	if (!is_damaged && (error != ENOENT || access(image, F_OK) < 0))
 		return ctl_error_make(EXIT_FAILED, "not-ready",
-				      "%s: %s; run this%s on a node that has the images",
-				      path, strerror(error), ctl_as_root());
+				      "%s: %s; run this%s on a node that has the images%s", path,
+				      strerror(error), ctl_as_root(),
+				      error == EACCES ? ", or use the web page" : "");
 	return ctl_error_make(EXIT_FAILED, "not-ready",
 			      "snapshot %s needs the definition %s, which is %s: restore that "
 			      "file. If you cannot, use qemu-img convert -U to copy the snapshot's "

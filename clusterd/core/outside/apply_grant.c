@@ -69,8 +69,6 @@ static bool grant_is_valid(struct apply *apply, const Wire__Grant *grant)
 	const char *key = grantee_name(grant->who, "key:");
 	char word[ROLE_WORD_SIZE];
 
-	if (!grantee_is_valid(grant->who))
-		return REFUSED(INVALID, MSG_ACCESS_WHO_INVALID, grant->who, GRANTEE_NAME_MAX);
 	if (grant->role < ROLE(READER) || grant->role > ROLE(OWNER))
 		return REFUSED(INVALID, MSG_ACCESS_ROLE_INVALID);
 	if (key && outside_key_place(apply->state, key) < 0)
@@ -166,9 +164,9 @@ void apply_grant_set(struct apply *apply)
 {
 	const Wire__GrantSet *set = apply->command->grant_set;
 
-	if (!set->grant)
-		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_ACCESS_WHO_INVALID, "",
-			     GRANTEE_NAME_MAX);
+	if (!set->grant || !grantee_is_valid(set->grant->who))
+		apply_refuse(apply, WIRE__VERDICT__CODE__INVALID, MSG_ACCESS_WHO_INVALID,
+			     set->grant ? set->grant->who : "", GRANTEE_NAME_MAX);
 	else if (!set->revoke && grant_is_valid(apply, set->grant))
 		add_grant(apply, *set->grant);
 	else if (set->revoke &&

@@ -41,6 +41,8 @@ refused 2 "tag=TAG" ctl access grant group:dba owner --vms mine
 refused 2 "tag=TAG" ctl access grant group:dba owner --vms tag=
 refused 1 "not one valid tag" ctl access grant group:dba owner --vms tag=a,b
 refused 1 "whole cluster" ctl access grant group:dba administrator --vms tag=db
+refused 2 "not 'admin'" ctl access grant group:dba admin
+refused 1 "user:NAME, group:NAME or key:NAME" ctl access revoke dba
 refused 3 "no such grant" ctl access revoke group:dba
 refused 3 "none" ctl access grant key:none owner
 has "the plan" "knows no group 'dbaa'" "$(ctl access grant group:dbaa owner --plan 2>&1)"
@@ -51,6 +53,7 @@ done_ ctl vm set mine tags=db
 has "the list on n2" "group:dba +owner +tag=db" "$(ctl_on n2 access list)"
 has "the check" "Snapshot, backup, CD +yes, by the grant group:dba owner for tag=db" "$(ctl access check ann mine)"
 has "the check" "Start, stop, screen +no" "$(ctl access check ann theirs)"
+has "the check of a group" "Start, stop, screen +yes" "$(ctl access check group:dba mine)"
 has "what ann sees" "theirs" "$(as ann vm list)"
 
 note "an owner repairs its VM"
