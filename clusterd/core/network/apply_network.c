@@ -192,7 +192,7 @@ static void warn_of_unbuilt(struct apply *apply, const Wire__Switch *switch_)
 			nodes |= vm_phase_bit((uint32_t)node->id);
 	}
 	nodes_say(apply->state, nodes, &names);
-	if (nodes && !*apply->warning)
+	if (nodes)
 		record_linef(apply->warning, sizeof(apply->warning), MSG_NETWORK_SWITCH_UNBUILT,
 			     switch_->name, buf_str(&names), switch_->name);
 }
