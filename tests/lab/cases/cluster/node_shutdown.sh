@@ -4,7 +4,7 @@
 # set: more
 # lab: fresh
 # limit: 600
-is_off() { ! lab exec "$1" true; }
+has_no_power() { ! lab exec "$1" true; }
 said() { ctl "$@" 2>&1; }
 
 add_on web n2
@@ -29,7 +29,7 @@ equal "n2" up "$(node_of n2 'd["state_text"]')"
 
 note "the node leaves, and its absence is no incident"
 has "the answer" "n2 has left the cluster to power off" "$(said node shutdown n2 --yes)"
-until_true "n2 has no power" is_off n2
+until_true "n2 has no power" has_no_power n2
 differ "the node of web" n2 "$(owner web)"
 equal "the boot of web" "$guest_boot" "$(boot web)"
 until_true "its grace is over" node_is n2 lost
