@@ -82,7 +82,7 @@ json_t *spec_match(const struct spec_plan *plan, const char *list, const char *k
 	/* By position, deleting the first entry of a list would remove the last device. */
 	if (!taken || taken >= json_array_size(unnamed))
 		return json_incref(matches);
-	/* Nobody can know the addresses of a clone's cards, so it keeps the first ones. */
+	/* The addresses of a clone's cards are not known yet, so it keeps the first cards. */
 	if (plan->clone && strcmp(list, "nics") == 0)
 		return json_incref(matches);
 	*ret_error = ctl_error_make(EXIT_FAILED, "invalid",

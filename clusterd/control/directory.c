@@ -250,7 +250,7 @@ static void on_refresh(void *context)
 	directory->on_news(directory->context);
 }
 
-/* What is known of a grantee stays, so that a grant to another one ends nobody's screen. */
+/* A grantee keeps its known id, so that a grant to another one ends no open screen. */
 static void take_grants(struct directory *directory, const Wire__Grants *grants)
 {
 	_cleanup_(freep) struct directory *old = mem_dup(directory, sizeof(*directory));

@@ -27,8 +27,8 @@ static inline enum role role_named(const char *word)
 }
 
 /*
- * What a grant can allow for some VMs only. An owner may use and keep a VM, and an operator may use
- * and move it.
+ * The rights that a grant can give for some VMs only. An owner may use and keep a VM, and an
+ * operator may use and move it.
  */
 enum vm_right {
 	VM_RIGHT_NONE,

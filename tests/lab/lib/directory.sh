@@ -64,7 +64,7 @@ start_directory() {
 	done
 }
 
-# What the packages clusterd and clusterd-console, and a server's own installation, would have left.
+# The node gets the files of the packages clusterd and clusterd-console, and of a server's own installation.
 install_node() { # NODE
 	local node=$1 packages=(openssh-server openssh-client cockpit-ws cockpit-bridge cockpit-system dbus-daemon dbus-system-bus-common)
 	make_installable "$node"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What lib/directory.sh does inside a node: it installs Debian's packages there, and leaves the machine as it is.
+# The part of lib/directory.sh that runs inside a node. It installs Debian's packages there, and leaves the machine as it is.
 
 # Changes below that folder go to memory from now on. Mounts below it stay in place.
 make_writable() { # FOLDER LOWER [FOLDER OF THE NODE'S OWN...]
@@ -52,7 +52,7 @@ systemctl() {
 	echo $! >/run/lab/sssd.pid
 }
 
-# Nobody can type the password of the directory's administrator.
+# The password of the directory's administrator cannot be typed in a test.
 ldapmodify() { command ldapmodify "${@/#-W/-wadmin}"; }
 
 serve_directory() {

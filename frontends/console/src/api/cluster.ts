@@ -20,7 +20,7 @@ export type Setting = R.Newer<R.Setting, "choices">;
 export type Channel = Omit<R.Channel, "params"> & { params: Record<string, string | undefined> };
 
 export type Role = "reader" | "operator" | "administrator";
-/** What a grant can allow for some VMs only. */
+/** The rights that a grant can give for some VMs only. */
 export type Right = "use" | "move" | "keep";
 export interface HeldGrant {
   who: string;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a confined user's browser can and cannot ask of Cockpit's bridge. */
+/* Tests which requests of a confined user's browser reach Cockpit's bridge. */
 #include "frontends/shell/channels.h"
 
 #include <errno.h>
