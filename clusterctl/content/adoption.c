@@ -72,27 +72,23 @@ static bool has_steady_base(const struct content_users *users, const char *path,
 	return true;
 }
 
-/* An overlay that other tools have merged stays beside its disk, and is older than that. */
+/* An older overlay may have been merged, or only copied before its base. */
 static bool is_spared_by(const struct content_users *users, const struct argv *paths,
 			 const char *image, struct ctl_error *ret_error)
 {
-	_cleanup_(freep) char *directory = file_path_above(image);
 	_cleanup_(argv_free) struct argv parts = { 0 };
 
 	add_parts(image, &parts);
 	for (size_t p = 0; p < parts.count * paths->count; p++) {
 		const char *path = paths->items[p / parts.count];
-		_cleanup_(freep) char *other = file_path_above(path);
 
 		if (!content_users_same(users, path, parts.items[p % parts.count]))
 			continue;
-		if (strcmp(directory, other) == 0 && overlay_is_outdated(image, path) &&
-		    !argv_has(paths, image)) {
-			ctl_warn("%s is built on %s, but is older, and so counts as merged. If it "
-				 "was only copied earlier, it has the newest data: do not start "
-				 "the VM, and use that image instead", image, path);
-			continue;
-		}
+		if (overlay_is_outdated(image, path) && !argv_has(paths, image))
+			return CTL_BLAME(ret_error, path,
+					 "%s is built on %s, but is older. If it was merged into "
+					 "that image, delete it first; otherwise it has the newest "
+					 "data, and is the disk to use", image, path);
 		return CTL_BLAME(ret_error, path,
 				 "%s is built on %s, and a VM that writes to the lower image would "
 				 "destroy the upper one: use only the newest image of a chain, as "

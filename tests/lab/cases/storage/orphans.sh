@@ -23,6 +23,9 @@ done_ ctl vm remove gone --yes
 note "only the top of a chain"
 refused 1 'use only the newest image' add_small again --disk "$base"
 refused 1 'use only the newest image' add_small again --disk "$top" --disk "$base"
+on_node touch -d '1 hour ago' "$top"
+refused 1 'If it was merged into that image, delete it first' add_small again --disk "$base"
+on_node touch "$top"
 refused 1 'the same file' add_small again --disk "$top" --disk /clusterstorage/link.qcow2
 on_node sh -ec "mkdir /clusterstorage/far; truncate -s 4M /clusterstorage/far/lone.raw
 	qemu-img create -q -f qcow2 -F raw -b /clusterstorage/far/lone.raw /clusterstorage/child.qcow2"
