@@ -81,7 +81,11 @@ static bool is_shared_file(const Wire__Disk *disk, const char *const *shared, si
 	for (size_t i = 0; i < disk->n_chain; i++)
 		if (stat(disk->chain[i], &st) == 0 && S_ISBLK(st.st_mode))
 			return false;
-	return !disk->readonly && !disk->cdrom && strcmp(disk->kind, "file") == 0 &&
+	/* libvirt would take over the original of an import, also below a read-only disk. */
+	if (disk->readonly &&
+	    original_count_above(disk->source, disk->chain, disk->n_chain) == disk->n_chain)
+		return false;
+	return !disk->cdrom && strcmp(disk->kind, "file") == 0 &&
 	       stat(disk->source, &st) == 0 && S_ISREG(st.st_mode) &&
 	       !local_disk_is(disk->source, shared, n);
 }

@@ -71,6 +71,10 @@ static void test_choice(void)
 	CU_ASSERT_EQUAL_FATAL(image_owner_choose(&xml, list, 3, &shared, 1, chosen), 1);
 	CU_ASSERT_PTR_EQUAL(chosen[0], list[1]);
 	CU_ASSERT_EQUAL(image_owner_choose(&xml, list, 3, NULL, 0, chosen), 0);
+	/* A read-only disk is chosen if the original of an import lies below it. */
+	disks[2].chain = (char *[]){ (char *)"/v/vdc.import.qcow2", (char *)"/old/a.vmdk" };
+	disks[2].n_chain = 2;
+	CU_ASSERT_EQUAL(image_owner_choose(&xml, list, 3, &shared, 1, chosen), 2);
 	buf_reset(&xml);
 	buf_append_str(&xml, "<domain><devices>" DISK("vda", "") DISK("vdb", "") "</devices>"
 			     "<seclabel type='static' model='dac'><label>+1000:+1000</label>"
