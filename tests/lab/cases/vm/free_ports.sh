@@ -55,6 +55,8 @@ done_ ctl vm set $name stop_timeout=1s
 done_ apply "$more" --restart
 until_true "six ports are free again" has_free 6
 equal "its ports" 14 "$(ports)"
+equal "its disks" 5 "$(vm_of $name 'len(d["essence"]["disks"])')"
+equal "its images" 5 "$(files | wc -w)"
 done_ ctl vm disk add $name shared:1M
 done_ ctl vm stop $name --force
 done_ ctl vm remove $name --with-disks --yes
