@@ -36,10 +36,10 @@ def difference(old: Any, new: Any, place: str = "") -> Optional[str]:
     # Version 0.2.0 did not know that a start on a directory volume waits for a file server's locks.
     if place.endswith("/outage/times/unknown") and isinstance(new, list):
         new = [part for part in new if part in old or part not in ("start", "turn", "after")]
-    # Its total_ms was called a lower bound, and was none. That sum is now expected_ms.
-    if isinstance(new, dict) and "total_ms" in new and "expected_ms" in new:
-        new = {**new, "total_ms": new["expected_ms"]}
     if isinstance(old, dict) and isinstance(new, dict):
+        # The total_ms of version 0.2.0 was called a lower bound, and was none. That sum is now expected_ms.
+        if "expected_ms" in new and "expected_ms" not in old:
+            new = {**new, "total_ms": new["expected_ms"]}
         pairs = [(key, value, new.get(key)) for key, value in old.items() if not is_prose(key, new)]
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         pairs = [(str(i), one, other) for i, (one, other) in enumerate(zip(old, new))]
