@@ -20,9 +20,9 @@
 #include "agents/vm/snapshot_overlay.h"
 #include "agents/vm/vm.h"
 #include "base/mem.h"
+#include "domain/device/original_chain.h"
 #include "domain/device/ports.h"
 #include "domain/device/tpm.h"
-#include "domain/device/vhdx_chain.h"
 #include "domain/hardware.h"
 #include "image/original.h"
 #include "migrate/libvirt/arrival.h"
@@ -376,15 +376,18 @@ static void give_images(const Wire__DomStart *start, const struct chain *chain,
 	free(disks);
 }
 
-static void spell_vhdx_chains(const struct chain *chain, struct buf *xml)
+static void spell_original_chains(const struct chain *chain, struct buf *xml)
 {
 	for (size_t i = 0; i < chain->n; i++) {
 		const Wire__Disk *disk = chain->disks[i];
+		_cleanup_(freep) char *format = NULL;
 		size_t n = disk->n_chain;
 
-		if (n && original_count_above(disk->source, disk->chain, n) == n - 1 &&
-		    original_is_vhdx(n > 1 ? disk->chain[n - 2] : disk->source))
-			domain_spell_vhdx_chain(xml, disk);
+		if (n && original_count_above(disk->source, disk->chain, n) == n - 1)
+			format = original_format(n > 1 ? disk->chain[n - 2] : disk->source);
+		if (format && (strcmp(format, "vhdx") == 0 ||
+			       domain_names_owner(buf_str(xml), xml->len, disk->target)))
+			domain_spell_original_chain(xml, disk, format);
 	}
 }
 
@@ -456,8 +459,8 @@ void vm_do_start(struct request *request, struct libvirt_connection *link)
 	    !check_own_below(request, link, &chain) ||
 	    !check_overlays(request, link, &chain) || !fetch_tpm(request, link, &xml))
 		return;
+	spell_original_chains(&chain, &xml);
 	give_images(start, &chain, link, &xml);
-	spell_vhdx_chains(&chain, &xml);
 	empty_drives(request, &xml);
 	add_spare_ports(&xml);
 	if (guest_making(request->agent, request->guest) < 0) {

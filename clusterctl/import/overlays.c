@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/volume.h"
+#include "clusterctl/content/deadline.h"
 #include "clusterctl/content/users.h"
 #include "clusterctl/vm/clone/source_image.h"
 #include "clusterctl/vm/found/present_disk.h"
@@ -115,7 +116,7 @@ static bool can_be_original(const struct import *import, const struct content_us
 	return true;
 }
 
-bool import_overlays_plan(struct import *import, struct ctl_error *ret_error)
+static bool plan_overlays(struct import *import, struct ctl_error *ret_error)
 {
 	_cleanup_(content_users_free) struct content_users users = { import->volumes };
 
@@ -135,6 +136,16 @@ bool import_overlays_plan(struct import *import, struct ctl_error *ret_error)
 	}
 	import->has_overlays = true;
 	return true;
+}
+
+bool import_overlays_plan(struct import *import, struct ctl_error *ret_error)
+{
+	bool ok;
+
+	content_deadline_begin(import->ctl);
+	ok = plan_overlays(import, ret_error);
+	content_deadline_end();
+	return ok;
 }
 
 bool import_overlays_make(struct import *import, const char *directory,

@@ -81,7 +81,7 @@ bool image_owner_is_named(const xmlNode *domain, const char *target)
 	       dom_attr_is(of_all, "type", "none");
 }
 
-static void image_owner_label(xmlNode *source)
+void image_owner_label(xmlNode *source)
 {
 	xmlNode *label;
 

@@ -29,6 +29,8 @@
  * libvirt sees to it. An owner that libvirt chose and wrote down does not count.
  */
 bool image_owner_is_named(const xmlNode *domain, const char *target);
+/* Tells libvirt to leave the file of one <source> alone, unless that has a label already. */
+void image_owner_label(xmlNode *source);
 /* Disks by target; where the definition itself names an owner, that holds. */
 void image_owner_keep(xmlNode *domain, xmlNode *mark, const char *const *targets, size_t n);
 /* Undoes that; nothing if the mark tells of nothing. */

@@ -42,8 +42,6 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/disk_discard.h \
 	%D%/device/disk_image.c \
 	%D%/device/disk_image.h \
-	%D%/device/vhdx_chain.c \
-	%D%/device/vhdx_chain.h \
 	%D%/device/former.c \
 	%D%/device/former.h \
 	%D%/device/genid.c \
@@ -56,6 +54,8 @@ noinst_LIBRARIES += %D%/libdomain.a
 	%D%/device/nic_tuning.h \
 	%D%/device/passthrough.c \
 	%D%/device/passthrough.h \
+	%D%/device/original_chain.c \
+	%D%/device/original_chain.h \
 	%D%/device/platform.c \
 	%D%/device/platform.h \
 	%D%/device/ports.c \

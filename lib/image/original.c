@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/mem.h"
 #include "image/parts.h"
 
 static bool is_overlay_of_import(const char *path)
@@ -21,15 +22,19 @@ size_t original_count_above(const char *image, char *const *chain, size_t n)
 	return n;
 }
 
-static void note_vhdx(void *is_vhdx, const char *name, const char *value)
+static void note_format(void *context, const char *name, const char *value)
 {
-	*(bool *)is_vhdx |= strcmp(name, IMAGE_PART "vhdx") == 0;
+	char **format = context;
+
+	if (!*format && strlen(name) > strlen(IMAGE_PART) &&
+	    strncmp(name, IMAGE_PART, strlen(IMAGE_PART)) == 0)
+		*format = mem_strdup(name + strlen(IMAGE_PART));
 }
 
-bool original_is_vhdx(const char *overlay)
+char *original_format(const char *overlay)
 {
-	bool is_vhdx = false;
+	char *format = NULL;
 
-	image_parts_find(overlay, note_vhdx, &is_vhdx);
-	return is_vhdx;
+	image_parts_find(overlay, note_format, &format);
+	return format;
 }

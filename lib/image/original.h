@@ -16,7 +16,7 @@
 /* Counts the backing files of an image, which are listed from the top, that are no originals. */
 size_t original_count_above(const char *image, char *const *chain, size_t n);
 
-/* Whether the header of an overlay says that the file below it is a VHDX. */
-bool original_is_vhdx(const char *overlay);
+/* The format that the header of an overlay names for the file below it, for free(); NULL: none. */
+char *original_format(const char *overlay);
 
 #endif

@@ -123,11 +123,17 @@ for node in $(nodes); do done_ lab exec "$node" umount $share; done
 done_ ctl vm stop $name --force
 done_ ctl vm remove $name --with-disks --yes
 
-note "the guide's way back, from a VM that is still on its overlays and has a snapshot"
+note "a definition that names an owner for its files"
 expect_revert 0 0
 import_it
+label="<seclabel type='static' model='dac' relabel='yes'><label>+0:+0</label></seclabel>"
+ctl vm dumpxml $name | sed "s|</domain>|$label&|" >"$scratch/edited.xml"
+done_ lab exec n1 env EDITOR="cp $scratch/edited.xml" clusterctl vm edit $name
 done_ ctl vm start $name
 steps_on
+are_untouched "a start with that owner"
+
+note "the guide's way back, from a VM that is still on its overlays and has a snapshot"
 done_ ctl vm snapshot add $name second
 done_ ctl vm snapshot revert $name second --stop --yes
 type_guide 'vm stop'
