@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -65,6 +66,7 @@ static void remove_place(const char *directory)
 	const struct sockaddr_un address = address_in(directory);
 
 	unlink(address.sun_path);
+	umount2(mount, MNT_DETACH | UMOUNT_NOFOLLOW);
 	rmdir(mount);
 	rmdir(directory);
 }

@@ -7,6 +7,7 @@
 #include <libgen.h>
 #include <mntent.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -177,8 +178,30 @@ static void serve_and_mount(const struct guest_mount *mount, struct buf *why)
 		rmdir(directory);
 }
 
+struct holder {
+	const char *directory;
+	int report;
+};
+
+/*
+ * Nobody would ever unmount a held mount whose holder was killed. guestmount ends by itself when
+ * its mount goes, but may not have made that yet.
+ */
+static void *end_with_holder(void *context)
+{
+	const struct holder *holder = context;
+
+	while (poll(&(struct pollfd){ .fd = holder->report }, 1, -1) < 1)
+		continue;
+	for (uint64_t end_ms = clock_ms() + RELEASE_MS; clock_ms() < end_ms; clock_sleep(LOOK_MS))
+		umount2(holder->directory, MNT_DETACH | UMOUNT_NOFOLLOW);
+	_exit(EXIT_FAILURE);
+}
+
 static _Noreturn void be_keeper(const struct guest_mount *mount, int report)
 {
+	struct holder holder = { mount->directory, report };
+	pthread_t thread;
 	_cleanup_(buf_free) struct buf why = { 0 };
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
@@ -189,7 +212,10 @@ static _Noreturn void be_keeper(const struct guest_mount *mount, int report)
 	/* With the other backend, libvirt would give the store's files to QEMU's user. */
 	setenv("LIBGUESTFS_BACKEND", "direct", 1);
 	setenv("LC_ALL", "C", 1);
-	serve_and_mount(mount, &why);
+	if (mount->is_held && pthread_create(&thread, NULL, end_with_holder, &holder) != 0)
+		buf_append_str(&why, "cannot start a thread");
+	else
+		serve_and_mount(mount, &why);
 	(void)!write(report, buf_str(&why), why.len);
 	_exit(EXIT_SUCCESS);
 }
@@ -242,7 +268,9 @@ int guest_mount_begin(const struct guest_mount *mount, struct buf *why)
 		waitpid(keeper, NULL, 0);
 	}
 	subprocess_let_signals();
-	close(report[0]);
+	/* The keeper of a held mount ends when no process has this end of the pipe any more. */
+	if (r < 0 || !mount->is_held)
+		close(report[0]);
 	return r;
 }
 

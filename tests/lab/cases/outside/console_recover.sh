@@ -35,4 +35,18 @@ add_vault
 done_ ctl vm backup now data
 add_console_users n1
 
+note "a request that is killed while it opens the files leaves nothing behind"
+guestmounts() { lab exec n1 ps -eo comm | grep -c guestmount || true; }
+has_guestmount() { (($(guestmounts) > 0)); }
+lacks_guestmount() { (($(guestmounts) == 0)); }
+# shellcheck disable=SC2016 # the node's shell expands it
+lab exec n1 sh -c 'echo $$ >/run/opener; exec clusterctl --json __files-open data' >/dev/null 2>&1 &
+opener=$!
+until_true "guestmount runs" has_guestmount
+# shellcheck disable=SC2016
+done_ lab exec n1 sh -c 'kill -KILL $(cat /run/opener)'
+wait $opener || true
+until_true "guestmount has ended" lacks_guestmount
+equal "the mounts that are left" 0 "$(lab exec n1 grep -c clusterd-files /proc/mounts || true)"
+
 CONSOLE_LIMIT_S=${CONSOLE_LIMIT_S:-600} in_browser recover
