@@ -2,13 +2,17 @@
 #include "clusterctl/validate/scoped_shell.h"
 
 #include <ctype.h>
+#include <grp.h>
+#include <pwd.h>
 #include <string.h>
 
 #include "api/json_field.h"
 #include "base/argv.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/client/told.h"
 #include "clusterctl/validate/facts.h"
+#include "wire/grantee.h"
 
 static bool can_log_in(const char *who)
 {
@@ -32,14 +36,26 @@ static bool may_be_same(const char *reported, const char *who)
 	return true;
 }
 
+/* Returns "members:" and the primary group of a user, for free(); NULL: none is known here. */
+static char *primary_holder(const char *who)
+{
+	const char *name = grantee_name(who, "user:");
+	const struct passwd *user = name ? getpwnam(name) : NULL;
+	const struct group *group = user ? getgrgid(user->pw_gid) : NULL;
+
+	return group ? mem_printf("members:%s", group->gr_name) : NULL;
+}
+
 /* Returns "yes" if the node confines `who`, and otherwise the reason. */
 static const char *judge_confinement(const struct findings *findings, const char *who)
 {
 	const char *guard = findings_value(findings, "shell-guard");
+	_cleanup_(freep) char *primary = primary_holder(who);
 
 	for (size_t i = 0; i < findings->n; i++)
 		if (strcmp(findings->items[i].name, "shell-holder") == 0 &&
-		    may_be_same(findings->items[i].of, who))
+		    (may_be_same(findings->items[i].of, who) ||
+		     (primary && may_be_same(findings->items[i].of, primary))))
 			return findings->items[i].value;
 	return guard ?: "it is unknown who has a shell, because the node has not reported that";
 }

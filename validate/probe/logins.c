@@ -2,7 +2,8 @@
 /*
  * The probe of logins finds out who can log in to this node, and who gets a shell. It does not know
  * the grants. It reports each user and group that has a shell as a "shell-holder", and as
- * "shell-guard" whether all others are confined (doc/directory.md).
+ * "shell-guard" whether all others are confined (doc/directory.md). No lookup lists the users whose
+ * primary group is a given one, so the holder "members:GROUP" stands for those.
  */
 #include "validate/probe/probe.h"
 
@@ -176,6 +177,7 @@ static void add_exempt_group(struct search *search, const char *name)
 	const struct group *group = getgrnam(name);
 
 	add_holder(search, "group", name, listed);
+	add_holder(search, "members", name, listed);
 	if (!group && !search->flaw)
 		search->flaw = mem_printf("it is unknown who has a shell, because the group %s of "
 					  SHELL_GROUPS_FILE " is not found", name);

@@ -17,6 +17,7 @@ static void check(const char *who, const char *tag, const char *guard, const cha
 
 	findings_add(&found, "shell-holder", "user:carol@lab", "carol has one");
 	findings_add(&found, "shell-holder", "group:b??ro", "a member has one");
+	findings_add(&found, "shell-holder", "members:root", "root is listed");
 	if (guard)
 		findings_add(&found, "shell-guard", "", "%s", guard);
 	before = found.n;
@@ -35,6 +36,7 @@ static void test_grants(void)
 	check("group:büro", "db", "yes", "a member has one");
 	check("user:alice", "db", "SSH admits all", "SSH admits all");
 	check("user:alice", "db", NULL, "unknown");
+	check("user:root", "db", "yes", "root is listed");
 	check("user:carol", "", "yes", NULL);
 	check("key:ci", "db", NULL, NULL);
 }
