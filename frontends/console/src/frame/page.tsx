@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "react";
 import { Dialogs } from "../dialogs/dialog";
 import { Screen } from "../guest/screen";
 import { logOut, pageAlone } from "../lib/cockpit";
-import { isCurrent, model, modelChanges, named, status } from "../lib/model";
+import { isCurrent, model, modelChanges, myRoles, named, status } from "../lib/model";
 import { path, route } from "../lib/route";
 import { useStore } from "../lib/store";
 import { joined, zoneName } from "../lib/words";
@@ -76,7 +76,7 @@ export function Page() {
             <strong className="brand">{cluster.name}</strong>
             <Search />
             <span className="hint end who">
-              {model.me.user} ({model.me.role}) on {status().node.name}, times in {zoneName()}
+              {model.me.user} ({myRoles()}) on {status().node.name}, times in {zoneName()}
             </span>
             <Bell />
             {window.top === window && <Buttons isQuiet of={[{ text: "Log out", run: logOut }]} />}

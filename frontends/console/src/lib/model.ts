@@ -48,6 +48,12 @@ export function isGranted(right: Right | "none" | undefined, names: string[] = [
   const covers = (name: string) => grants.some(({ tag }) => !tag || named(model.vms, name)?.tags.includes(tag));
   return grants.length > 0 && names.every(covers);
 }
+/** The user's role for the whole cluster, or else the roles that they have for some VMs. */
+export function myRoles(): string {
+  const granted = (model.me.grants ?? []).filter(({ role }) => RIGHTS[role]);
+  const roles = granted.map(({ role, tag }) => (tag ? `${role} of tag=${tag}` : role));
+  return model.me.role === "reader" && roles.length > 0 ? [...new Set(roles)].join(", ") : model.me.role;
+}
 export const namesOf = (records: { name: string }[]): string[] => records.map(one => one.name);
 export const nodeNames = (ids: number[]): string[] =>
   ids.flatMap(id => namesOf(model.nodes.filter(node => node.id === id)));
