@@ -4,7 +4,7 @@
 # set: more
 # lab: fresh
 # limit: 600
-has_no_power() { ! lab exec "$1" true; }
+has_no_power() { ! is_on "$1"; }
 said() { ctl "$@" 2>&1; }
 
 add_on web n2

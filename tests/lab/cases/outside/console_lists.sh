@@ -21,5 +21,7 @@ LISTS_SERVER=$server LISTS_PASSWORD=$chap_password in_browser lists
 table=$(ctl node devices 2>&1 | tee /dev/stderr)
 has "the table" "VM web" "$table"
 has "the table" "the devices of n3 are not known" "$table"
+has_no_power() { ! is_on "$1"; }
+until_true "n3 has no power" has_no_power n3
 lab start n3
 until_true "all are up" all_up
