@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/client/selection.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <strings.h>
@@ -157,6 +158,21 @@ static const char *resolve_node(const json_t *vms, const json_t *nodes, const ch
 	return NULL;
 }
 
+static const char *resolve_mac(const json_t *vms, const json_t *nodes, const char *value,
+			       struct ctl_error *ret_error)
+{
+	size_t digits = 0;
+
+	for (const char *at = value; *at; at++)
+		digits += isxdigit((unsigned char)*at) != 0;
+	if (strpbrk(value, WILDCARDS) || digits == MAC_DIGITS)
+		return value;
+	*ret_error = ctl_error_make(EXIT_USAGE, "invalid",
+				    "mac= must be a whole address like 52:54:00:12:34:56, or a "
+				    "pattern like '*34:56', not '%s'", value);
+	return NULL;
+}
+
 /* The first one is meant where no key is given. clusterctl/cli/parse.c knows these keys, too. */
 static const struct condition {
 	const char *key;
@@ -167,7 +183,7 @@ static const struct condition {
 	{ "tag", matches_tag },
 	{ "state", matches_state, resolve_state },
 	{ "node", selection_is_on, resolve_node },
-	{ "mac", matches_mac },
+	{ "mac", matches_mac, resolve_mac },
 	{ "ip", matches_ip },
 	{ "note", matches_note },
 };
@@ -189,10 +205,11 @@ static void selecting_end_condition(struct selecting *selecting)
 	}
 }
 
+/* The setting that note= searches is called notes. */
 static const struct condition *find_condition(const char *key)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(conditions); i++)
-		if (strcmp(conditions[i].key, key) == 0)
+		if (strcmp(conditions[i].key, strcmp(key, "notes") == 0 ? "note" : key) == 0)
 			return &conditions[i];
 	return NULL;
 }

@@ -213,9 +213,16 @@ int cmd_vm_list(struct ctl *ctl, const struct cli_call *call)
 	json_int_t id;
 	int exit;
 
-	if ((node && !arguments_node_id(ctl, node, &id, &error)) ||
-	    !selection_ask(ctl, node ? NULL : word, &vms, &error))
+	if (node && !arguments_node_id(ctl, node, &id, &error)) {
+		_cleanup_(ctl_error_free) struct ctl_error of_vm = { 0 };
+
+		if (error.exit != EXIT_NO_SUCH || !selection_ask(ctl, word, &vms, &of_vm))
+			return ctl_fail(ctl, &error);
+		ctl_error_free(&error);
+		node = NULL;
+	} else if (!selection_ask(ctl, node ? NULL : word, &vms, &error)) {
 		return ctl_fail(ctl, &error);
+	}
 	if (node)
 		vms = those_of_node(vms, node);
 	exit = print_vms(ctl, vms,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterctl/vm/new_disk.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -202,6 +203,11 @@ bool new_disks_read(struct new_disks *disks, const json_t *volumes, const char *
 					"a new disk must be given as VOLUME:SIZE, like data1:20G, "
 					"not '%s'", word);
 		return false;
+	}
+	if (isalpha((unsigned char)rest[1]) && strchr(rest, '.')) {
+		_cleanup_(freep) char *path = new_disk_resolve(volumes, word, ret_error);
+
+		return path && new_disks_read(disks, volumes, path, ret_error);
 	}
 	*rest++ = '\0';
 	size = disk_size_text(rest);
