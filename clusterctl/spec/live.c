@@ -81,9 +81,11 @@ static bool live_disk(struct live *live, const char *target, const char *key)
 	if (key && strcmp(key, "size_mib") == 0)
 		return true;
 	if (key && strcmp(key, "bus") == 0) {
-		live->plan->leaves_behind = true;
+		live->plan->leaves_behind |= !*field_text(running, "bus");
 		return false;
 	}
+	if (old && *field_text(running, "bus"))
+		bus = field_text(running, "bus");
 	if (old && !field_is(running, "source", field_text(old, "source")))
 		return !running && !key;
 	if (key)

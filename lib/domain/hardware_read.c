@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "domain/cpu.h"
+#include "domain/device/bus.h"
 #include "domain/device/nic_tuning.h"
 #include "domain/device/tpm.h"
 #include "domain/device/vlans.h"
@@ -172,6 +173,7 @@ static Wire__Disk *hardware_read_disk(const xmlNode *disk)
 	ret->readonly = ret->cdrom || dom_child(disk, "readonly");
 	ret->shareable = dom_child(disk, "shareable") != NULL;
 	ret->optional = dom_attr_is(dom_child(disk, "source"), "startupPolicy", "optional");
+	wire_set(&ret->bus, bus_of_disk(disk));
 	set_chain(disk, ret);
 	return ret;
 }
@@ -358,6 +360,7 @@ static uint64_t essence_digest(const Wire__Essence *essence)
 
 		while (disk->n_chain > 0)
 			free(disk->chain[--disk->n_chain]);
+		wire_set(&disk->bus, "");
 	}
 	while (copy->n_local_state > 0)
 		free(copy->local_state[--copy->n_local_state]);

@@ -265,6 +265,7 @@ static const struct view_field disk_fields[] = {
 	{ "source", TEXT, "its path, or the name of a network disk" },
 	{ "format", TEXT, "`raw`, `qcow2`, …" },
 	{ "kind", TEXT, "`file`, `block`, `network`, …" },
+	{ "bus", TEXT, "its bus, such as `virtio`; `\"\"`: not recorded yet" },
 	{ "cache", TEXT, "its cache mode, such as `none`; `\"\"`: QEMU's default" },
 	{ "readonly", BOOLEAN, "the guest cannot write to it" },
 	{ "cdrom", BOOLEAN, "it is a CD drive" },

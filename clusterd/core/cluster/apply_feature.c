@@ -106,11 +106,11 @@ static void learn_tuning(struct apply *apply)
 		if (!stored->essence || !tuning_may_be_in(stored->xml))
 			continue;
 		vm = record_copy(&stored->base);
-		tuning_fill(vm->essence, vm->xml);
+		tuning_fill_cards_and_cpus(vm->essence, vm->xml);
 		if (vm->live)
 			tuning_copy(vm->live, vm->essence);
 		if (vm->change && vm->change->essence)
-			tuning_fill(vm->change->essence, vm->change->xml);
+			tuning_fill_cards_and_cpus(vm->change->essence, vm->change->xml);
 		if (protobuf_c_message_get_packed_size(&vm->base) <= WIRE_RECORD_MAX)
 			apply_put(apply, vm);
 		record_free(vm);

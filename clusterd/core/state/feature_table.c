@@ -50,6 +50,7 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 263, FEATURE_SNAPSHOTS },
 	{ &wire__vm_snapshot__descriptor, 450, FEATURE_MERGE_CHECK },
 	{ &wire__vm_snapshot__descriptor, 451, FEATURE_MERGE_CHECK },
+	{ &wire__disk__descriptor, 860, FEATURE_DISK_BUSES },
 	{ &wire__vm_snapshot__descriptor, 850, FEATURE_SNAPSHOT_USES },
 	{ &wire__backup_point__descriptor, 450, FEATURE_POINTS_NAMED },
 	{ &wire__backup_step__descriptor, 450, FEATURE_POINTS_NAMED },

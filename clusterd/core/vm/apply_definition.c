@@ -474,8 +474,12 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 	bool off = apply_vm_is_off(vm) && !has_failed_with_memory(apply, vm);
 
 	apply_former_keep(apply, vm, xml);
-	if (!off && !vm->live && vm->essence)
+	if (!off && !vm->live && vm->essence) {
 		record_message((ProtobufCMessage **)&vm->live, &vm->essence->base);
+		/* Reading all definitions when the level is raised would stall a large cluster. */
+		if (apply_has(apply, FEATURE_DISK_BUSES))
+			tuning_fill_unknown_buses(vm->live, vm->xml);
+	}
 	if (off && !bare_vm_waits(vm))
 		record_text(&vm->detail, "");
 	take_edited_disks(apply, vm, xml, essence);

@@ -372,7 +372,7 @@ export interface Outage {
   notice_ms: number; proof_ms: number; after_ms: number; turn_ms: number; start_ms: number; boot_ms: number; total_ms: number;
   expected_ms: number; unknown: string[]; }
 export interface Disk {
-  target: string; source: string; format: string; kind: string; cache: string; readonly: boolean; cdrom: boolean;
+  target: string; source: string; format: string; kind: string; bus: string; cache: string; readonly: boolean; cdrom: boolean;
   shareable: boolean; optional: boolean; chain: string[]; }
 export interface NetworkCard {
   kind: string; source: string; mac: string; model: string; vlan: number; net: string; behind: boolean; queues: number;

@@ -29,7 +29,13 @@ equal "the disk that is left out" sdb "$(vm_of $name 'd["backup"]["skip"]')"
 done_ ctl vm snapshot revert $name before --stop --yes
 equal "the disks of the snapshot" "sda:sata sdb:sata vda:virtio" "$(buses)"
 done_ ctl vm disk set $name sda bus=scsi
-has "the status" 'bus of a disk' "$(spec 'd["status"]["pending"][0]["to"]')"
+has "the status" 'disk sda: bus sata -> scsi' "$(spec 'd["status"]["pending"][0]["to"]')"
+has "vm show" 'pending.*disk sda: bus sata -> scsi' "$(ctl vm show $name)"
+done_ ctl vm snapshot add $name waiting
+done_ ctl vm snapshot revert $name waiting --stop --yes
+equal "the disks of a snapshot during that wait" "sda:sata sdb:sata vda:virtio" "$(buses)"
+done_ ctl vm snapshot remove $name waiting --yes
+done_ ctl vm disk set $name sda bus=scsi
 done_ ctl vm disk add $name shared:1M --target vdx
 done_ apply '' --restart
 has "the change that waited during a hot-plug" "dev='sda' bus='scsi'" "$(running)"
