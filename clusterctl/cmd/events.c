@@ -251,6 +251,6 @@ int cmd_vm_history(struct ctl *ctl, const struct cli_call *call)
 
 	if (!format_is_clear(ctl, &error))
 		return ctl_fail(ctl, &error);
-	return list_events(ctl,
-			   json_pack("{s:s,s:s}", "do", "vm-history", "name", cli_word(call, 0)));
+	return list_events(ctl, json_pack("{s:s,s:s,s:b}", "do", "vm-history", "name",
+					  cli_word(call, 0), "removed", cli_has(call, "removed")));
 }

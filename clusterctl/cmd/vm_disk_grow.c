@@ -36,8 +36,9 @@ struct growth {
 /* Without a size, the cluster only says whether this disk can grow at all. */
 static json_t *growth_request(const struct growth *growth, bool plan)
 {
-	return json_pack("{s:s,s:s,s:s,s:I,s:b}", "do", "vm-disk-grow", "name", growth->vm,
-			 "target", growth->target, "size_mib",
+	return json_pack("{s:s,s:s,s:s,s:I,s:I,s:b}", "do", "vm-disk-grow", "name", growth->vm,
+			 "target", growth->target, "from_mib",
+			 (json_int_t)((growth->now.bytes + MIB - 1) / MIB), "size_mib",
 			 growth->bytes ? (json_int_t)(growth->bytes / MIB) : 1, "plan", plan);
 }
 

@@ -162,7 +162,11 @@ static const struct cli_command commands[] = {
 		.words = "vm history",
 		.role = ROLE_READER,
 		.args = { { "NAME", CLI_VM, CLI_ONE } },
-		.options = { { "csv", NULL, "print CSV for a spreadsheet" } },
+		.options = {
+			{ "csv", NULL, "print CSV for a spreadsheet" },
+			{ "removed", NULL,
+			  "show the last removed VM of this name, although a new one has it now" },
+		},
 		.flags = CLI_ONE_VM,
 		.run = cmd_vm_history,
 		.brief = "show all events of a VM, and who changed what",
@@ -339,8 +343,8 @@ static const struct cli_command commands[] = {
 		.args = { { "FILE|NAME", CLI_FILE, CLI_ONE } },
 		.options = {
 			{ "disk", "VOLUME:SIZE",
-			  "create a disk on a volume, like data1:20G, or give the path of an "
-			  "existing disk",
+			  "create a disk on a volume, like data1:20G or data1:20G,thin=yes, or "
+			  "give the path of an existing disk",
 			  CLI_VOLUME, .repeats = true },
 			{ "nic", "KEY=VALUE",
 			  "add a network card, like net=dmz or bridge=br0,model=e1000e,mac=ADDRESS",

@@ -55,6 +55,7 @@ enum key {
 	KEY_FAILURE = 1 << 13,
 	KEY_OFF = 1 << 14,
 	KEY_IMAGES = 1 << 15,
+	KEY_REMOVED = 1 << 16,
 };
 
 void refuse(struct api_error *refusal, const char *code, const char *format, ...)
@@ -644,7 +645,7 @@ static const struct verb verbs[] = {
 	{ "incidents", 0, 0, page_list, WIRE__TABLE__TABLE_INCIDENT, &view_incident },
 	{ "events", 0, KEY_AFTER | KEY_LIMIT | KEY_FOLLOW | KEY_NAME, page_events,
 	  WIRE__TABLE__TABLE_EVENT, &view_event },
-	{ "vm-history", KEY_NAME, 0, read_vm_history },
+	{ "vm-history", KEY_NAME, KEY_REMOVED, read_vm_history },
 	{ "progress", KEY_NAME, 0, page_progress },
 	{ "fenced", KEY_NODE, 0, page_fenced },
 	{ "watch", 0, KEY_FOLLOW },
@@ -766,6 +767,9 @@ static bool take_key(struct read_request *reading, unsigned key, const json_t *v
 	case KEY_BRIEF:
 		reading->brief = json_is_true(value);
 		return json_is_boolean(value);
+	case KEY_REMOVED:
+		reading->removed = json_is_true(value);
+		return json_is_boolean(value);
 	case KEY_WHOLE:
 		reading->whole = json_is_true(value);
 		return json_is_boolean(value);
@@ -810,6 +814,7 @@ static unsigned key_named(const char *name)
 		{ "brief", KEY_BRIEF },	{ "drill", KEY_DRILL }, { "names", KEY_NAMES },
 		{ "node", KEY_NODE | KEY_NODE_NAME }, { "log", KEY_LOG }, { "whole", KEY_WHOLE },
 		{ "failure", KEY_FAILURE }, { "off", KEY_OFF }, { "images", KEY_IMAGES },
+		{ "removed", KEY_REMOVED },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)

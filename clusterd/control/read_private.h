@@ -31,7 +31,7 @@ struct read_request {
 	struct cluster_query *survey;
 	char name[WIRE_NAME_MAX + 1];
 	uint64_t operation, after, limit, node;
-	bool has_after, follow, has_follow, brief, whole;
+	bool has_after, follow, has_follow, brief, whole, removed;
 	char node_name[WIRE_NAME_MAX + 1];
 	json_t *names;			/* a set: only these VMs; NULL: all */
 	const struct read_source *source;	/* during a page */

@@ -124,7 +124,13 @@ int read_vm_history(struct read_request *reading, const struct view_source *sour
 	_cleanup_(wire_freep) Wire__VmHistory *older = NULL;
 
 	if (!reading->begun)
-		reading->vm = vm_history_find(source->state, reading->name);
+		reading->vm = (reading->removed ? vm_history_find_removed
+						: vm_history_find)(source->state, reading->name);
+	if (reading->removed && !reading->vm) {
+		refuse(ret_refusal, "no-such", MSG_AUDIT_NONE_REMOVED, reading->name,
+		       VM_HISTORY_REMOVED_MAX);
+		return -ENOENT;
+	}
 	older = vm_history_open(source->state, reading->vm);
 	if (!reading->begun && !reading->vm && !walk_history(&page, older, visit_any))
 		return refuse_vm(ret_refusal, reading->name);

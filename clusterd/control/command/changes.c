@@ -56,6 +56,13 @@ static const char *definition_in(const Wire__Command *command, const char **ret_
 	}
 }
 
+void command_list_change(struct command_builder *builder, const char *key, const char *before,
+			 const char *after)
+{
+	if (command_has_feature(builder, FEATURE_AUDIT))
+		append_change(builder->command, audit_change_new("", key, before, after, false));
+}
+
 /* The old values are those that this node has now, also if another edit is applied first. */
 void command_list_changes(struct command_builder *builder)
 {

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/mem.h"
 #include "base/text.h"
 #include "clusterd/core/vm/snapshot/snapshots.h"
 #include "clusterd/core/vm/template.h"
@@ -281,12 +282,12 @@ static int check_no_clone(struct hardware_change *changing, const Wire__Disk *di
  */
 int command_disk_grow(struct command_builder *builder)
 {
-	static const char *const keys[] = { "name", "target", "size_mib", NULL };
+	static const char *const keys[] = { "name", "target", "size_mib", "from_mib", NULL };
 	_cleanup_(hardware_change_end) struct hardware_change changing;
 	const Wire__Disk *disk = NULL;
-	char size[TEXT_QUANTITY_SIZE];
+	char from[TEXT_QUANTITY_SIZE], size[TEXT_QUANTITY_SIZE];
 	Wire__DomChange *how;
-	uint32_t size_mib = 0;
+	uint32_t from_mib = 0, size_mib = 0;
 	int error = hardware_change_begin(builder, keys, &changing);
 
 	if (!error)
@@ -295,6 +296,8 @@ int command_disk_grow(struct command_builder *builder)
 		error = command_take_number(builder, "size_mib", &size_mib);
 	if (!error && !size_mib)
 		error = REFUSE(builder, "bad-request", MSG_REQUEST_NO_NUMBER, "size_mib");
+	if (!error)
+		error = command_take_number(builder, "from_mib", &from_mib);
 	if (!error && why_disk_is_fixed(&changing, disk))
 		error = REFUSE(builder, "invalid", MSG_VM_CANNOT_GROW, disk->target,
 			       changing.vm->name, why_disk_is_fixed(&changing, disk));
@@ -307,5 +310,10 @@ int command_disk_grow(struct command_builder *builder)
 		how->size_mib = size_mib;
 	buf_printf(&changing.text, MSG_VM_DISK_GROWN, disk->target,
 		   text_format_mib(size, size_mib));
+	if (from_mib && from_mib != size_mib) {
+		_cleanup_(freep) char *key = mem_printf("disk %s/size", disk->target);
+
+		command_list_change(builder, key, text_format_mib(from, from_mib), size);
+	}
 	return hardware_change_finish(&changing);
 }

@@ -68,6 +68,9 @@ int command_check_vm_settings(struct command_builder *builder, const Wire__VmSet
 int command_take_settings(struct command_builder *builder, const char *name);
 /* Adds the differences that the command makes in a definition to its `changes`. */
 void command_list_changes(struct command_builder *builder);
+/* Adds a difference that no definition shows. */
+void command_list_change(struct command_builder *builder, const char *key, const char *before,
+			 const char *after);
 
 /* The VM that "name" names. */
 int command_take_vm(struct command_builder *builder, const Wire__Vm **ret);

@@ -206,8 +206,11 @@ static void record_definition(const struct audit_target *target, const Wire__Vm 
 {
 	const Wire__Command *command = target->apply->command;
 	bool is_redefined = strcmp(old->xml, now->xml) != 0;
+	/* A disk that grows leaves the definition as it is. */
+	bool is_changed = command->body_case == BODY(VM_CHANGE) &&
+			  strcmp(command->vm_change->name, now->name) == 0;
 
-	if (!is_redefined && (old->change || !now->change))
+	if (!is_redefined && !is_changed && (old->change || !now->change))
 		return;
 	for (size_t i = 0; i < command->n_changes; i++)
 		record_change(target, wire_dup(&command->changes[i]->base));

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "clusterd/core/audit/vm_history.h"
 #include "clusterd/core/site/site.h"
 #include "clusterd/core/state/record.h"
 #include "wire/json.h"
@@ -116,7 +117,8 @@ static void say_number(const struct listing *listing, enum form form, uint64_t n
 	if (form == NODE)
 		buf_append_str(out, node_name(state, (uint32_t)number));
 	else if (form == VM)
-		buf_append_str(out, vm ? vm->name : "a removed VM");
+		buf_append_str(out, (vm ? vm->name : vm_history_name_of_removed(state, number))
+					    ?: "a removed VM");
 	else if (form == VOLUME)
 		buf_append_str(out, volume ? volume->name : "a removed volume");
 	else if (form == SWITCH)

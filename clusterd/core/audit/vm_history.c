@@ -34,15 +34,31 @@ static const Wire__Setting *removed_list(const struct state *state)
 	return state_get(state, WIRE__TABLE__TABLE_SETTING, STATE_HISTORIES) ?: &none;
 }
 
-uint64_t vm_history_find(const struct state *state, const char *name)
+uint64_t vm_history_find_removed(const struct state *state, const char *name)
 {
 	const Wire__Setting *list = removed_list(state);
-	const Wire__Vm *vm = state_vm_named(state, name);
 
-	for (size_t i = list->n_removed_vms; !vm && i-- > 0;)
+	for (size_t i = list->n_removed_vms; i-- > 0;)
 		if (strcmp(list->removed_vms[i]->name, name) == 0)
 			return list->removed_vms[i]->id;
-	return vm ? vm->id : 0;
+	return 0;
+}
+
+const char *vm_history_name_of_removed(const struct state *state, uint64_t vm)
+{
+	const Wire__Setting *list = removed_list(state);
+
+	for (size_t i = 0; i < list->n_removed_vms; i++)
+		if (list->removed_vms[i]->id == vm)
+			return list->removed_vms[i]->name;
+	return NULL;
+}
+
+uint64_t vm_history_find(const struct state *state, const char *name)
+{
+	const Wire__Vm *vm = state_vm_named(state, name);
+
+	return vm ? vm->id : vm_history_find_removed(state, name);
 }
 
 uint64_t vm_history_owner(const struct state *state, const Wire__Event *event)
@@ -66,12 +82,7 @@ Wire__VmHistory *vm_history_open(const struct state *state, uint64_t vm)
 
 static bool has_history(const struct state *state, uint64_t vm)
 {
-	const Wire__Setting *list = removed_list(state);
-
-	for (size_t i = 0; i < list->n_removed_vms; i++)
-		if (list->removed_vms[i]->id == vm)
-			return true;
-	return state_vm(state, vm);
+	return state_vm(state, vm) || vm_history_name_of_removed(state, vm);
 }
 
 /* Drops the oldest events until the rest fits. Returns whether any had to go. */

@@ -20,6 +20,9 @@ size_t vm_history_limit(size_t vms_n);
 
 /* Returns the id of the VM with that name or UUID, or else of the last removed one; 0: none. */
 uint64_t vm_history_find(const struct state *state, const char *name);
+/* These two know the removed VMs whose histories are kept, and return 0 or NULL for others. */
+uint64_t vm_history_find_removed(const struct state *state, const char *name);
+const char *vm_history_name_of_removed(const struct state *state, uint64_t vm);
 /* Returns the id of the VM that the event is about; 0: none. */
 uint64_t vm_history_owner(const struct state *state, const Wire__Event *event);
 /* Returns a copy of the VM's older events, which the caller frees with wire_free(). */

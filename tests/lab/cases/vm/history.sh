@@ -23,6 +23,8 @@ mac=$(vm_of first 'd["essence"]["nics"][0]["mac"]')
 equal "the priority" "medium>high" "$(changed priority)"
 equal "the memory" "65536 KiB>131072 KiB" "$(changed memory)"
 equal "the bridge" "br7>br6" "$(changed "interface $mac/source bridge")"
+done_ ctl vm disk grow first vda 8M
+equal "the size of the disk" "4 MiB>8 MiB" "$(changed "disk vda/size")"
 equal "the users" "root(0) via $via" "$(history --json | field '" ".join({e["who"] for e in d if e["changes"]})')"
 
 note "a secret of the definition is not recorded"
@@ -43,6 +45,10 @@ equal "the notes in a spreadsheet" "'=1+1; Invoices" "$(history --csv | python3 
 print(*(row["after"] for row in csv.DictReader(sys.stdin) if row["key"] == "notes"))')"
 refused 2 'cannot be combined' history --csv --json
 refused 3 'no VM' ctl vm history never
+refused 3 'among the last 64' history --removed
+equal "a VM by its name" second "$(found second)"
+refused 3 "no node 'never'" ctl vm list never
+refused 2 'whole address' ctl vm list mac=52:54
 
 note "a running VM gets a card"
 add_on third n2
@@ -65,3 +71,14 @@ done_ ctl vm set second tags=keep
 refused 1 'has changed since' ctl vm remove second --with-disks --yes --if-match "$old"
 done_ ctl vm remove second --with-disks --yes --if-match "$(etag)"
 equal "the tags" ">keep keep>" "$(changed tags)"
+
+note "a removed VM keeps its name in the history of others, and its own history beside a namesake"
+small=(--disk shared:4M --memory 64M --firmware bios --stopped)
+done_ ctl vm add gone "${small[@]}" --set notes=earlier
+done_ ctl vm set third after=gone
+name=third
+done_ ctl vm remove gone
+equal "after" ">gone gone>" "$(changed after)"
+done_ ctl vm add gone --disk "shared:$(cd "$lab_dir/shared" && echo gone/vda.*)" --memory 64M --firmware bios --stopped
+removals() { ctl vm history gone "$@" --json | field 'sum(e["message"] == "vm.removed" for e in d)'; }
+equal "the removals of the old VM and of the new one" "1 0" "$(removals --removed) $(removals)"
