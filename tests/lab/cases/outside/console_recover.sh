@@ -39,8 +39,9 @@ note "a request that is killed while it opens the files leaves nothing behind"
 guestmounts() { lab exec n1 ps -eo comm | grep -c guestmount || true; }
 has_guestmount() { (($(guestmounts) > 0)); }
 lacks_guestmount() { (($(guestmounts) == 0)); }
+point=$(basename "$(last_point data)")
 # shellcheck disable=SC2016 # the node's shell expands it
-lab exec n1 sh -c 'echo $$ >/run/opener; exec clusterctl --json __files-open data' >/dev/null 2>&1 &
+lab exec n1 sh -c 'echo $$ >/run/opener; exec clusterctl --json __files-open data "$0"' "$point" >/dev/null 2>&1 &
 opener=$!
 until_true "guestmount runs" has_guestmount
 # shellcheck disable=SC2016
