@@ -205,11 +205,10 @@ static void selecting_end_condition(struct selecting *selecting)
 	}
 }
 
-/* The setting that note= searches is called notes. */
 static const struct condition *find_condition(const char *key)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(conditions); i++)
-		if (strcmp(conditions[i].key, strcmp(key, "notes") == 0 ? "note" : key) == 0)
+		if (strcmp(conditions[i].key, key) == 0)
 			return &conditions[i];
 	return NULL;
 }
@@ -229,8 +228,10 @@ static bool selecting_take(struct selecting *selecting, char *part, const char *
 		*ret_error = ctl_error_make(EXIT_NO_SUCH, "no-such",
 					    "'%s' is not a valid VM name or selection; a selection "
 					    "must look like web*, web1,web2, tag=test or "
-					    "node=n1,state=running",
-					    whole);
+					    "node=n1,state=running%s",
+					    whole,
+					    strcmp(key ?: "", "notes") == 0
+						    ? ", and note=TEXT searches the notes" : "");
 		return false;
 	}
 	if (selecting->condition->resolve)

@@ -30,15 +30,18 @@ struct growth {
 	struct image_size now;
 	uint64_t bytes;		/* afterwards */
 	bool adds;		/* that was computed from `now` */
+	bool tells_old_size;	/* a released daemon refuses that key, and names no disk's bus */
 	int lock;		/* of an image, from before `now` was read; or -1 */
 };
 
 /* Without a size, the cluster only says whether this disk can grow at all. */
 static json_t *growth_request(const struct growth *growth, bool plan)
 {
-	return json_pack("{s:s,s:s,s:s,s:I,s:I,s:b}", "do", "vm-disk-grow", "name", growth->vm,
+	json_int_t from_mib = (json_int_t)((growth->now.bytes + MIB - 1) / MIB);
+
+	return json_pack("{s:s,s:s,s:s,s:o*,s:I,s:b}", "do", "vm-disk-grow", "name", growth->vm,
 			 "target", growth->target, "from_mib",
-			 (json_int_t)((growth->now.bytes + MIB - 1) / MIB), "size_mib",
+			 growth->tells_old_size ? json_integer(from_mib) : NULL, "size_mib",
 			 growth->bytes ? (json_int_t)(growth->bytes / MIB) : 1, "plan", plan);
 }
 
@@ -82,6 +85,7 @@ static bool growth_find_image(struct ctl *ctl, struct growth *growth, struct ctl
 		if (strcasecmp(field_text(disk, "target"), growth->target) == 0) {
 			growth->path = field_text(disk, "source");
 			growth->format = field_text(disk, "format");
+			growth->tells_old_size = json_object_get(disk, "bus");
 		}
 	if (!ctl_ask_list(ctl, ctl_request("volumes"), &growth->volumes, ret_error))
 		return false;
