@@ -2,6 +2,7 @@
 #include "clusterctl/validate/scoped_shell.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <grp.h>
 #include <pwd.h>
 #include <string.h>
@@ -36,27 +37,42 @@ static bool may_be_same(const char *reported, const char *who)
 	return true;
 }
 
-/* Returns "members:" and the primary group of a user, for free(); NULL: none is known here. */
-static char *primary_holder(const char *who)
+/* Returns why a holder that may be `who` has a shell; NULL: there is none. */
+static const char *find_holder(const struct findings *findings, const char *who)
 {
-	const char *name = grantee_name(who, "user:");
-	const struct passwd *user = name ? getpwnam(name) : NULL;
-	const struct group *group = user ? getgrgid(user->pw_gid) : NULL;
+	for (size_t i = 0; i < findings->n; i++)
+		if (strcmp(findings->items[i].name, "shell-holder") == 0 &&
+		    may_be_same(findings->items[i].of, who))
+			return findings->items[i].value;
+	return NULL;
+}
 
-	return group ? mem_printf("members:%s", group->gr_name) : NULL;
+static const char *judge_primary_group(const struct findings *findings, const char *name)
+{
+	const struct passwd *user;
+	const struct group *group;
+	_cleanup_(freep) char *members = NULL;
+
+	errno = 0;
+	user = getpwnam(name);
+	group = user ? getgrgid(user->pw_gid) : NULL;
+	if (!group && errno && errno != ENOENT)
+		return "it is unknown who has a shell, because the directory did not answer";
+	members = mem_printf("members:%s", group ? group->gr_name : "");
+	return find_holder(findings, members) ?: "yes";
 }
 
 /* Returns "yes" if the node confines `who`, and otherwise the reason. */
 static const char *judge_confinement(const struct findings *findings, const char *who)
 {
 	const char *guard = findings_value(findings, "shell-guard");
-	_cleanup_(freep) char *primary = primary_holder(who);
+	const char *holder = find_holder(findings, who), *user = grantee_name(who, "user:");
 
-	for (size_t i = 0; i < findings->n; i++)
-		if (strcmp(findings->items[i].name, "shell-holder") == 0 &&
-		    (may_be_same(findings->items[i].of, who) ||
-		     (primary && may_be_same(findings->items[i].of, primary))))
-			return findings->items[i].value;
+	if (holder)
+		return holder;
+	/* The directory is asked only if it has just answered the node in time. */
+	if (user && guard && strcmp(guard, "yes") == 0)
+		return judge_primary_group(findings, user);
 	return guard ?: "it is unknown who has a shell, because the node has not reported that";
 }
 
