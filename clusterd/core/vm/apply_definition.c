@@ -477,7 +477,7 @@ void apply_vm_redefine(struct apply *apply, Wire__Vm *vm, const char *xml,
 	if (!off && !vm->live && vm->essence) {
 		record_message((ProtobufCMessage **)&vm->live, &vm->essence->base);
 		/* Reading all definitions when the level is raised would stall a large cluster. */
-		if (apply_has(apply, FEATURE_DISK_BUSES))
+		if (apply_has(apply, FEATURE_DISK_BUSES) && !vm->behind)
 			tuning_fill_unknown_buses(vm->live, vm->xml);
 	}
 	if (off && !bare_vm_waits(vm))

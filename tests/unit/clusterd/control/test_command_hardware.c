@@ -311,6 +311,8 @@ static void test_level(void)
 		CU_ASSERT_STRING_EQUAL(code ? code : "none", "wrong-state");
 	}
 	CU_ASSERT_PTR_NULL_FATAL(ask(&scene, "{'do':'vm-nic-add','name':'web1','bridge':'br0'}"));
+	/* The core does this before it proposes the command. */
+	feature_strip(&scene.command->vm_change->essence->base, FEATURE_FIRST);
 	CU_ASSERT_EQUAL(feature_needed(&scene.command->base), FEATURE_FIRST);
 	raise_level(&scene);
 	for (size_t i = 0; i < ARRAY_SIZE(requests); i++)

@@ -214,7 +214,7 @@ static void test_changes_that_follow(void)
 	add_vm("b");
 	CU_ASSERT(!say(SET_VM, "a", "after", "b"));
 	CU_ASSERT(!say("{'vm_remove':{'name':'b'}}"));
-	expect_events("vm b; vm b; vm a [after: a removed VM -> (none)]");
+	expect_events("vm b; vm b; vm a [after: b -> (none)]");
 }
 
 static void test_nobody_asked(void)

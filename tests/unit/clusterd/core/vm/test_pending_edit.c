@@ -247,6 +247,7 @@ static void test_unsorted_nvram(void)
 	live.adopt = true;
 	CU_ASSERT_FATAL(domain_essence_read(live.xml, strlen(live.xml), NULL, &live.live, why,
 					    sizeof(why)) == 0);
+	feature_strip(&live.live->base, FEATURE_FIRST);
 	command.body_case = WIRE__COMMAND__BODY_VM_LIVE;
 	command.vm_live = &live;
 	CU_ASSERT_STRING_EQUAL(world_ask(world, 2, &command), "");
