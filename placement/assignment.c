@@ -112,10 +112,11 @@ int64_t assignment_size(const struct assignment *assignment, const int64_t *take
 
 /*
  * The order in which VMs are placed: important ones first, of those the large ones; a bundle is as
- * important as its first member, and as large as all. In one number: 11 bits for the priority, 27
- * for the size, 16 for the bundle.
+ * important as its first member, and as large as all. In one number: 11 bits for the priority, 2
+ * for its part in yielding, 27 for the size, 16 for the bundle.
  */
-enum { SIZE_BITS = 27, BUNDLE_BITS = 16, PRIORITY_MAX = 1000 };
+enum { PART_BITS = 2, SIZE_BITS = 27, BUNDLE_BITS = 16, PRIORITY_MAX = 1000 };
+enum { PART_MEEK = 1, PART_YIELDS = 2 };
 
 static void learn_order(struct assignment *assignment)
 {
@@ -123,6 +124,7 @@ static void learn_order(struct assignment *assignment)
 	static const int64_t size_max = (INT64_C(1) << SIZE_BITS) - 1;
 	int64_t *size = mem_new_array(int64_t, of->vms_n);
 	int *priority = mem_new_array(int, of->vms_n);
+	uint8_t *part = mem_new_array(uint8_t, of->vms_n);
 
 	for (uint32_t v = 0; v < of->vms_n; v++) {
 		uint32_t first = assignment->bundle[v];
@@ -130,23 +132,65 @@ static void learn_order(struct assignment *assignment)
 		size[first] += assignment_size(assignment, of->vms[v].takes, NULL);
 		if (first == v || priority[first] < of->vms[v].priority)
 			priority[first] = of->vms[v].priority;
+		part[first] |= of->vms[v].yields ? PART_YIELDS : 0;
+		part[first] |= of->vms[v].is_meek ? PART_MEEK : 0;
 	}
 	for (uint32_t v = 0; v < of->vms_n; v++) {
 		uint32_t first = assignment->bundle[v];
 		int64_t large = size[first] < size_max ? size[first] : size_max;
+		uint64_t class;
 
 		assert(abs(priority[first]) <= PRIORITY_MAX);
-		assignment->turn[v] = (uint64_t)(PRIORITY_MAX - priority[first])
-					 << (SIZE_BITS + BUNDLE_BITS) |
+		class = (uint64_t)(PRIORITY_MAX - priority[first]) << PART_BITS | part[first];
+		assignment->turn[v] = class << (SIZE_BITS + BUNDLE_BITS) |
 				      (uint64_t)(size_max - large) << BUNDLE_BITS | first;
 	}
 	free(size);
 	free(priority);
+	free(part);
+}
+
+uint64_t assignment_class(const struct assignment *assignment, uint32_t vm)
+{
+	return assignment->turn[vm] >> (SIZE_BITS + BUNDLE_BITS);
+}
+
+bool assignment_is_meek(const struct assignment *assignment, uint32_t vm)
+{
+	return assignment_class(assignment, vm) & PART_MEEK;
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+	return (*(const uint64_t *)a > *(const uint64_t *)b) -
+	       (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+static void learn_yielders(struct assignment *assignment)
+{
+	const struct plan_cluster *of = assignment->of;
+	uint64_t *keys = mem_new_array(uint64_t, of->vms_n);
+	size_t n = 0;
+
+	for (uint32_t v = 0; v < of->vms_n; v++) {
+		const int64_t *takes = of->vms[v].takes;
+		int64_t mib = takes[PLAN_MEMORY] + takes[PLAN_PAGES_2M] + takes[PLAN_PAGES_1G];
+
+		if (of->vms[v].yields)
+			keys[n++] = (uint64_t)(3 * PLAN_ANY - mib) << BUNDLE_BITS | v;
+	}
+	if (n)
+		qsort(keys, n, sizeof(*keys), compare_keys);
+	assignment->yielders = mem_new_array(uint32_t, n);
+	assignment->yielders_n = n;
+	for (size_t i = 0; i < n; i++)
+		assignment->yielders[i] = keys[i] & (PLAN_VMS - 1);
+	free(keys);
 }
 
 int assignment_priority(const struct assignment *assignment, uint32_t vm)
 {
-	return PRIORITY_MAX - (int)(assignment->turn[vm] >> (SIZE_BITS + BUNDLE_BITS));
+	return PRIORITY_MAX - (int)(assignment_class(assignment, vm) >> PART_BITS);
 }
 
 struct assignment *assignment_new(const struct plan_cluster *cluster)
@@ -164,6 +208,7 @@ struct assignment *assignment_new(const struct plan_cluster *cluster)
 	learn_rules(assignment);
 	learn_bundles(assignment);
 	learn_order(assignment);
+	learn_yielders(assignment);
 	assignment_reset(assignment);
 	return assignment;
 }
@@ -176,6 +221,8 @@ void assignment_free(struct assignment *assignment)
 	free(assignment->turn);
 	free(assignment->ties);
 	free(assignment->ties_of);
+	free(assignment->yielders);
+	free(assignment->leavers);
 	free(assignment);
 }
 
@@ -283,6 +330,19 @@ static void sort_in(struct assignment *assignment, uint64_t changed)
 	}
 }
 
+static void note_leaver(struct assignment *assignment, struct assignment_leaver leaver)
+{
+	size_t n = assignment->leavers_n++;
+
+	if (!(n & (n - 1)))
+		assignment->leavers = mem_resize(assignment->leavers, 2 * n + 1, sizeof(leaver));
+	assignment->leavers[n] = leaver;
+	assignment->use.leaving_nodes |= plan_bit(leaver.node);
+	for (int r = 0; r < PLAN_HARD; r++)
+		assignment->use.leaving[leaver.node - 1][r] +=
+			assignment->of->vms[leaver.vm].takes[r];
+}
+
 void assignment_reset(struct assignment *assignment)
 {
 	const struct plan_cluster *of = assignment->of;
@@ -294,8 +354,12 @@ void assignment_reset(struct assignment *assignment)
 		memcpy(assignment->use.used[of->nodes[i].node - 1], of->nodes[i].uses,
 		       sizeof(of->nodes[i].uses));
 	memset(assignment->rule, 0, of->rules_n * sizeof(*assignment->rule));
+	assignment->leavers_n = 0;
 	for (uint32_t v = 0; v < of->vms_n; v++) {
-		assignment->on[v] = of->vms[v].on;
+		for (uint64_t left = of->vms[v].on & of->vms[v].leaves; left; left &= left - 1)
+			note_leaver(assignment,
+				    (struct assignment_leaver){ v, v, plan_lowest(left) });
+		assignment->on[v] = of->vms[v].on & ~of->vms[v].leaves;
 		usage_add(assignment, of->vms[v].takes, assignment->on[v], +1);
 		count_member(assignment, v, assignment->on[v], +1);
 	}
@@ -330,10 +394,54 @@ void assignment_lift(struct assignment *assignment, const uint32_t *vms, size_t 
 	sort_in(assignment, changed);
 }
 
+void assignment_push_out(struct assignment *assignment, uint32_t vm, uint32_t for_vm)
+{
+	note_leaver(assignment,
+		    (struct assignment_leaver){ vm, for_vm, plan_lowest(assignment->on[vm]) });
+	assignment_set(assignment, vm, 0);
+}
+
+void assignment_forget_leavers(struct assignment *assignment)
+{
+	memset(assignment->use.leaving, 0, sizeof(assignment->use.leaving));
+	assignment->use.leaving_nodes = 0;
+	assignment->leavers_n = 0;
+}
+
+static bool is_member_of(const struct assignment *assignment, uint32_t vm, uint32_t rule)
+{
+	for (uint32_t t = assignment->ties_of[vm]; t < assignment->ties_of[vm + 1]; t++)
+		if (assignment->ties[t] == rule)
+			return true;
+	return false;
+}
+
+bool assignment_meets_leaver(const struct assignment *assignment, uint32_t vm)
+{
+	for (uint32_t t = assignment->ties_of[vm]; t < assignment->ties_of[vm + 1]; t++) {
+		const struct plan_rule *rule = &assignment->of->rules[assignment->ties[t]];
+
+		for (size_t i = 0; rule->must && rule->apart && i < assignment->leavers_n; i++)
+			if (is_member_of(assignment, assignment->leavers[i].vm,
+					 assignment->ties[t]) &&
+			    (plan_rule_scope(assignment->of, rule, assignment->leavers[i].node) &
+			     assignment->on[vm]))
+				return true;
+	}
+	return false;
+}
+
+void assignment_lend(struct assignment *assignment, uint32_t node, const int64_t *amount, int sign)
+{
+	usage_add(assignment, amount, plan_bit(node), -sign);
+	sort_in(assignment, plan_bit(node));
+}
+
 void assignment_try(struct assignment *assignment, const uint32_t *vms, size_t n,
 		    struct assignment_try *ret)
 {
-	*ret = (struct assignment_try){ .vms = vms, .vms_n = n, .use = assignment->use };
+	*ret = (struct assignment_try){ .vms = vms, .vms_n = n, .use = assignment->use,
+					.leavers_n = assignment->leavers_n };
 	ret->on = mem_new_array(uint64_t, n);
 	for (size_t i = 0; i < n; i++)
 		ret->on[i] = assignment->on[vms[i]];
@@ -341,6 +449,11 @@ void assignment_try(struct assignment *assignment, const uint32_t *vms, size_t n
 
 void assignment_end_try(struct assignment *assignment, struct assignment_try *tried)
 {
+	while (assignment->leavers_n > tried->leavers_n) {
+		struct assignment_leaver leaver = assignment->leavers[--assignment->leavers_n];
+
+		assignment_set(assignment, leaver.vm, plan_bit(leaver.node));
+	}
 	assignment->use = tried->use;
 	for (size_t i = 0; i < tried->vms_n; i++) {
 		uint64_t *on = &assignment->on[tried->vms[i]];

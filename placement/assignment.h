@@ -30,6 +30,15 @@ struct assignment_use {
 	int64_t used[PLAN_NODES][PLAN_RESOURCES];
 	int64_t fullness[PLAN_NODES];	/* how full, as it counts for that order */
 	uint8_t order[PLAN_NODES];
+	/* The room of VMs that give way counts as free, although they have yet to leave it. */
+	int64_t leaving[PLAN_NODES][PLAN_HARD];
+	uint64_t leaving_nodes;
+};
+
+/* A VM that gives way. */
+struct assignment_leaver {
+	uint32_t vm, for_vm;		/* the same, if it was leaving before any plan */
+	uint32_t node;
 };
 
 struct assignment {
@@ -44,6 +53,10 @@ struct assignment {
 	uint32_t *bundle;		/* by VM: the first of those that must be together */
 	uint64_t *turn;			/* by VM: the lower one is placed first */
 	uint32_t *ties, *ties_of;	/* rules of VM v: ties[ties_of[v] … ties_of[v + 1] - 1] */
+	uint32_t *yielders;		/* the VMs that yield, the largest first */
+	size_t yielders_n;
+	struct assignment_leaver *leavers;
+	size_t leavers_n;
 	uint64_t evaluations;		/* of a VM for a node, so far */
 };
 
@@ -56,16 +69,25 @@ void assignment_reset(struct assignment *assignment);
 void assignment_set(struct assignment *assignment, uint32_t vm, uint64_t on);
 /* Several are on none any more. */
 void assignment_lift(struct assignment *assignment, const uint32_t *vms, size_t n);
+/* The VM, which is on one node, gives way to another one. */
+void assignment_push_out(struct assignment *assignment, uint32_t vm, uint32_t for_vm);
+/* All VMs that give way have left. */
+void assignment_forget_leavers(struct assignment *assignment);
+/* Whether a mandatory rule keeps the VM apart from one that has yet to leave. */
+bool assignment_meets_leaver(const struct assignment *assignment, uint32_t vm);
+/* With a sign of +1, the node has so much more room; with -1, it gives that back. */
+void assignment_lend(struct assignment *assignment, uint32_t node, const int64_t *amount, int sign);
 
 /*
- * Tries something out with these VMs: between the two calls no others may change their places.
- * Cheaper than to take back one by one.
+ * Tries something out with these VMs: between the two calls no others may change their places,
+ * unless they are pushed out. Cheaper than to take back one by one.
  */
 struct assignment_try {
 	const uint32_t *vms;
 	size_t vms_n;
 	uint64_t *on;
 	struct assignment_use use;
+	size_t leavers_n;
 };
 void assignment_try(struct assignment *assignment, const uint32_t *vms, size_t n,
 		    struct assignment_try *ret);
@@ -92,6 +114,10 @@ int64_t assignment_size(const struct assignment *assignment, const int64_t *take
 
 /* The VM's priority, or the highest of its bundle. */
 int assignment_priority(const struct assignment *assignment, uint32_t vm);
+/* The VMs of one class are placed together, and the lower class first. */
+uint64_t assignment_class(const struct assignment *assignment, uint32_t vm);
+/* Whether a VM of its bundle is meek. */
+bool assignment_is_meek(const struct assignment *assignment, uint32_t vm);
 bool assignment_has_rules(const struct assignment *assignment, uint32_t vm);
 
 /*

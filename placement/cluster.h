@@ -44,6 +44,9 @@ struct plan_vm {
 	uint64_t vm;			/* its id, ascending */
 	int priority;			/* higher first; -1000 to 1000 */
 	bool is_stopped_anyway;		/* it takes no room from a VM that could keep running */
+	bool yields;			/* it gives way to VMs of a higher priority (yield.h) */
+	bool is_meek;			/* no VM gives way to it */
+	uint64_t leaves;		/* nodes of `on` from which it is going to give way */
 	int64_t takes[PLAN_RESOURCES];
 	uint64_t on;			/* nodes where it is, may be, or is promised a place */
 	/* By all that is not counted here: */

@@ -45,15 +45,16 @@ static void find_lost(struct question *q, uint64_t dead)
 	}
 }
 
-/* How many have no place if these die; the first of them. */
+/* How many have no place if these die, and do not yield; the first of them. */
 static size_t count_unplaced(struct question *q, uint64_t dead, uint64_t effort, uint32_t *ret_vm,
 			     bool *ret_gave_up)
 {
-	struct placement_place restart = { .vms = q->lost, .vms_n = q->wanted_n, .effort = effort };
+	struct placement_place restart = { .vms = q->lost, .vms_n = q->wanted_n, .effort = effort,
+					   .yields = true };
 	struct plan plan = { 0 };
 	uint64_t nodes = q->assignment->nodes;
 	struct assignment_try trying;
-	size_t n;
+	size_t n = 0;
 
 	assignment_try(q->assignment, q->lost, q->lost_n, &trying);
 	assignment_lift(q->assignment, q->lost + q->wanted_n, q->lost_n - q->wanted_n);
@@ -61,9 +62,9 @@ static size_t count_unplaced(struct question *q, uint64_t dead, uint64_t effort,
 	placement_place_plan(q->assignment, &restart, &plan);
 	q->assignment->nodes = nodes;
 	assignment_end_try(q->assignment, &trying);
-	n = plan.unplaced_n;
-	if (n)
-		*ret_vm = plan.unplaced[0];
+	for (size_t i = 0; i < plan.unplaced_n; i++)
+		if (!q->assignment->of->vms[plan.unplaced[i]].yields && n++ == 0)
+			*ret_vm = plan.unplaced[i];
 	*ret_gave_up = plan.gave_up;
 	plan_free(&plan);
 	return n;
@@ -257,7 +258,9 @@ size_t failover_check_look(struct assignment *assignment, struct failover_set *s
 	node_vms_find(assignment, &question.node_vms);
 	for (i = 0; i < n && assignment->evaluations < enough; i++) {
 		find_lost(&question, sets[i].nodes);
-		sets[i].lost = question.wanted_n;
+		sets[i].lost = 0;
+		for (size_t k = 0; k < question.wanted_n; k++)
+			sets[i].lost += !assignment->of->vms[question.lost[k]].yields;
 		sets[i].unplaced = count_unplaced(&question, sets[i].nodes, QUICK, &sets[i].vm,
 						  &sets[i].gave_up);
 	}

@@ -4,7 +4,7 @@
 
 /*
  * Would every VM find a place if any given number of nodes failed at once? It makes the real plan
- * for every set of nodes; there are no slots or percentages.
+ * for every set of nodes; there are no slots or percentages. VMs that yield need no place.
  *
  * "Yes" is a proof. "No" is what the planner found; it first searches harder, but only in a few
  * cases, because that takes long. If there are too many sets, it tries the nodes that hold most. If

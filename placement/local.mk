@@ -45,7 +45,9 @@ noinst_LIBRARIES += %D%/libplacement.a
 	%D%/rule_validation.c \
 	%D%/rule_validation.h \
 	%D%/vm_group.c \
-	%D%/vm_group.h
+	%D%/vm_group.h \
+	%D%/yield.c \
+	%D%/yield.h
 unit_tests += tests/unit/placement/test_balance
 unit_tests += tests/unit/placement/test_consolidate
 unit_tests += tests/unit/placement/test_failover_check
@@ -59,5 +61,6 @@ unit_tests += tests/unit/placement/test_place
 unit_tests += tests/unit/placement/test_repair
 unit_tests += tests/unit/placement/test_rule_validation
 unit_tests += tests/unit/placement/test_walk
+unit_tests += tests/unit/placement/test_yield
 
 EXTRA_DIST += %D%/README.md

@@ -9,6 +9,7 @@
 #include "placement/pack.h"
 #include "placement/preempt.h"
 #include "placement/vm_group.h"
+#include "placement/yield.h"
 
 /* For room, by moving VMs or by stopping them. */
 struct search {
@@ -55,6 +56,81 @@ static void seat_class(struct job *job, size_t from, size_t to)
 	if (!all)
 		pack_units(&pack);
 	job->plan->gave_up |= pack.gave_up;
+}
+
+static size_t count_seated(const struct job *job, size_t from, size_t to)
+{
+	size_t n = 0;
+
+	for (size_t i = from; i < to; i++)
+		n += job->units.all[i].node ? job->units.all[i].vms_n : 0;
+	return n;
+}
+
+/* The class is seated anew, and keeps that only if more of its VMs have a place then. */
+static void seat_again(struct job *job, size_t from, size_t to)
+{
+	struct vm_group *all = job->units.all, *before = mem_dup(all, to * sizeof(*all));
+	size_t seated = count_seated(job, from, to);
+
+	for (size_t i = from; i < to; i++)
+		vm_group_rise(job->assignment, &all[i]);
+	seat_class(job, from, to);
+	if (count_seated(job, from, to) <= seated) {
+		for (size_t i = 0; i < to; i++)
+			vm_group_rise(job->assignment, &all[i]);
+		for (size_t i = 0; i < to; i++)
+			if (before[i].node)
+				vm_group_sit(job->assignment, &all[i], before[i].node,
+					     before[i].reason);
+	}
+	free(before);
+}
+
+/* The seats that were found without their room may be in the way of a large unit. */
+static void seat_by_yielding(struct job *job, size_t from, size_t to)
+{
+	struct vm_group *all = job->units.all;
+	struct yield_search search;
+	bool are_seated = true;
+
+	for (size_t i = from; i < to; i++)
+		are_seated &= all[i].node != 0;
+	if (are_seated || assignment_is_meek(job->assignment, all[from].vms[0]) ||
+	    !yield_begin(&search, job->assignment, all[from].priority))
+		return;
+	are_seated = true;
+	for (size_t i = from; i < to; i++)
+		if (!all[i].node && !seat_well(job->assignment, &all[i]))
+			are_seated &= yield_seat(&search, &all[i]);
+	if (!are_seated) {
+		yield_lend_all(&search);
+		seat_again(job, from, to);
+	}
+	yield_end(&search, all, to, &job->room);
+}
+
+/* A node can be emptied of a unit that yields, although no other node takes it. */
+static bool set_aside(struct job *job, const struct vm_group *unit)
+{
+	for (size_t v = 0; v < unit->vms_n; v++) {
+		const struct plan_vm *vm = &job->assignment->of->vms[unit->vms[v]];
+
+		if (!job->restart->yields || !job->units.move || !vm->yields ||
+		    vm->is_stopped_anyway || !job->units.was[&unit->vms[v] - job->units.vms])
+			return false;
+	}
+	for (size_t v = 0; v < unit->vms_n; v++) {
+		uint64_t *was = &job->units.was[&unit->vms[v] - job->units.vms];
+
+		plan_add_step(job->plan, &(struct plan_step){ .vm = unit->vms[v],
+							      .from = plan_lowest(*was),
+							      .kind = PLAN_STOP,
+							      .reason = PLAN_GIVES_WAY,
+							      .for_vm = unit->vms[v] });
+		*was = 0;
+	}
+	return true;
 }
 
 /* It takes as much of everything as the other one, and may go nowhere else. */
@@ -193,14 +269,17 @@ static void seat_all(struct job *job)
 
 	for (size_t from = 0, to; from < job->units.n; from = to) {
 		for (to = from + 1; to < job->units.n; to++)
-			if (all[to].priority != all[from].priority)
+			if (assignment_class(job->assignment, all[to].vms[0]) !=
+			    assignment_class(job->assignment, all[from].vms[0]))
 				break;
 		seat_class(job, from, to);
+		if (job->restart->yields)
+			seat_by_yielding(job, from, to);
 		for (size_t i = from; i < to; i++)
 			if (!all[i].node)
 				unit_make_room(job, &all[i]);
 		for (size_t i = from; i < to; i++)
-			if (!all[i].node)
+			if (!all[i].node && !set_aside(job, &all[i]))
 				seat_a_part(job, &all[i]);
 	}
 }
@@ -209,6 +288,7 @@ static void place_at_once(struct assignment *assignment, const struct placement_
 			  struct plan *plan)
 {
 	uint64_t before = assignment->evaluations, nodes = assignment->nodes;
+	size_t first = plan->steps_n;
 	struct job job = {
 		.assignment = assignment,
 		.restart = restart,
@@ -224,7 +304,11 @@ static void place_at_once(struct assignment *assignment, const struct placement_
 		node_vms_find(assignment, &job.node_vms);
 	seat_all(&job);
 	units_improve_seats(&job);
+	if (restart->move)
+		yield_move_instead(assignment, &job.room);
 	tell_all(&job);
+	if (assignment->leavers_n)
+		yield_note_waits(assignment, plan, first);
 	if (restart->move)
 		unplaced_stay(&job);
 	assignment->nodes = nodes;

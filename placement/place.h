@@ -10,6 +10,9 @@
  * Running VMs stay where they are, unless that costs a VM its place and `room` permits more. Each
  * VM goes to the node that is least full with it. They are packed only if otherwise not all of a
  * priority find a place.
+ *
+ * VMs that yield come after the others of their priority. With `move`, those that give way or find
+ * no place themselves move if they can, and otherwise get a step PLAN_STOP.
  */
 
 #include "placement/assignment.h"
@@ -26,6 +29,7 @@ struct placement_place {
 	size_t vms_n;
 	bool move;			/* … run, and are to go away: those nodes take no VM */
 	enum placement_room room;
+	bool yields;			/* VMs with plan_vm.yields may give way */
 	uint64_t effort;		/* evaluations for each way of packing; 0: the usual */
 };
 

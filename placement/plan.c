@@ -60,7 +60,8 @@ const char *plan_reason_text(enum plan_reason reason)
 		[PLAN_IS_PREFERRED] = "preferred",	    [PLAN_IS_ROOMIEST] = "roomiest",
 		[PLAN_IS_SNUG] = "snug",		    [PLAN_MAKES_ROOM] = "makes-room",
 		[PLAN_EVENS] = "evens",		    [PLAN_CLEARS_WAY] = "clears-way",
-		[PLAN_EMPTIES] = "empties",
+		[PLAN_EMPTIES] = "empties",	    [PLAN_GIVES_WAY] = "gives-way",
+		[PLAN_IS_FREED] = "freed",
 	};
 
 	_Static_assert(ARRAY_SIZE(texts) == PLAN_REASONS, "a text for each reason");

@@ -25,6 +25,8 @@ enum plan_reason {
 	PLAN_CLEARS_WAY,		/* a step aside, so that others can pass */
 	PLAN_EMPTIES,			/* its node is to be switched off */
 	PLAN_IS_HEALTHY,		/* the least full of the nodes that are not degraded */
+	PLAN_GIVES_WAY,			/* it yields: to for_vm, or has no place itself */
+	PLAN_IS_FREED,			/* VMs that yield give way there */
 	PLAN_REASONS
 };
 
@@ -33,7 +35,8 @@ struct plan_step {
 	uint32_t from, to;		/* nodes, 0: none */
 	enum plan_kind kind;
 	enum plan_reason reason;
-	uint32_t for_vm;		/* of PLAN_MAKES_ROOM */
+	uint32_t for_vm;		/* of PLAN_MAKES_ROOM and PLAN_GIVES_WAY */
+	bool waits;			/* until VMs that give way have left */
 };
 
 struct plan {

@@ -33,6 +33,12 @@ static void read_vm(const char **at, struct plan_vm *vm)
 			vm->on = read_nodes(at);
 		} else if (what == '=') {
 			vm->starts = read_nodes(at);
+		} else if (what == 'y') {
+			vm->yields = true;
+		} else if (what == 'l') {
+			vm->leaves = vm->on;
+		} else if (what == 'm') {
+			vm->is_meek = true;
 		} else if (what == '^') {
 			vm->priority = (int)strtol(*at, &end, 10);
 			*at = end;

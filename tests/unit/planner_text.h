@@ -8,6 +8,7 @@
  *	nodes	"100 80 80"	what nodes 1, 2 and 3 have of memory
  *	VMs	"40@1 30@12^5"	a takes 40 and is on node 1; b is on 1 or 2, and of priority 5
  *		"20=23*3"	this one is nowhere, can be on 2 or 3 only, and prefers 3
+ *		"20@1yl 9m"	the first one yields, and is leaving already; the second is meek
  *	rules	"ab/ cd+?"	a and b must be apart; c and d rather are together
  *	plan	"a>2 b1>3 c1> !d"	a starts on 2, b moves from 1 to 3, c stops, d has no place
  */
