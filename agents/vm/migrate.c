@@ -337,6 +337,18 @@ static bool leaves_by(const Wire__DomMigrate *ask, struct outcome *ret)
 	return false;
 }
 
+static bool could_be_restored(struct request *request, virConnectPtr conn, struct outcome *ret)
+{
+	_cleanup_(connection_domain_freep) virDomainPtr domain = NULL;
+	_cleanup_(freep) char *xml = NULL;
+
+	if (connection_domain(conn, request->guest->uuid, &domain) == 0)
+		xml = virDomainGetXMLDesc(domain, 0);
+	if (!xml)
+		outcome_set(ret, OUTCOME_FAILED, "%s", connection_error());
+	return xml && way_on_may_leave(request, conn, xml, false, ret);
+}
+
 bool vm_may_leave(struct request *request, virConnectPtr conn,
 		  const struct migration_method *method, struct outcome *ret)
 {
@@ -1002,6 +1014,7 @@ void vm_do_save(struct request *request, struct libvirt_connection *link)
 		return;
 	if (!may_save_there(request, &outcome) ||
 	    (ask->leaves && !vm_may_leave(request, conn, &method, &outcome)) ||
+	    (ask->checks && !could_be_restored(request, conn, &outcome)) ||
 	    !other_backup_spares(conn, guest->uuid, ask->ends_backup, &outcome) ||
 	    (ask->leaves && !drives_eject_gone(conn, request->body, &outcome))) {
 		migrate_request_finish(request, link, &outcome);

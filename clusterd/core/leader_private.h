@@ -52,6 +52,7 @@ struct watched_vm {
 	uint64_t no_place_ms;		/* why it has no place was proposed last */
 	uint64_t check_op, check_ms;	/* that waits for a check (vm/way_on.h), and since when */
 	uint32_t kept;			/* node with room for it while it waits for another VM */
+	uint32_t freed;			/* node on which VMs give way to it */
 };
 
 struct watched_volume {
@@ -67,6 +68,7 @@ struct leader {
 	struct idmap waiting;		/* by VM id: of those that are to start, or be looked for */
 	struct idmap queued;		/* and of those whose migration waits for its turn */
 	struct idmap evacuees;		/* by VM id: sent away from a node that is drained */
+	struct idmap yielders;		/* by VM id: struct place_yield_tries */
 	struct idmap volumes;		/* by volume id: struct watched_volume */
 	struct idmap scheduled;		/* by VM id: of those with a schedule of backups */
 	struct idmap backups;		/* by VM id: struct watched_backup, of those with work */
@@ -252,6 +254,18 @@ void leader_drains(struct core *core, struct update *update);
 /* The node for which a drain has stopped the VM; 0: none has. */
 uint32_t leader_drain_target(const struct core *core, const Wire__Vm *vm);
 void leader_evacuees_forget(struct leader *leader);
+
+/* clusterd/core/vm/leader_yield.c: the VM is to give way to a start, or to that node's drain. */
+void leader_yield_stop(struct core *core, const Wire__Vm *vm, uint64_t for_vm,
+		       struct update *update);
+void leader_yield_save(struct core *core, const Wire__Vm *vm, uint32_t drained,
+		       struct update *update);
+/* Powers off a VM that has been shutting down for that since then, when its time is over. */
+void leader_yield_insist(struct core *core, const Wire__Vm *vm, uint64_t since_ms,
+			 struct update *update);
+/* Why a VM that has given way, and is off since then, may not return yet, for free(); or NULL. */
+char *leader_yield_hold(struct core *core, const Wire__Vm *vm, uint64_t since_ms,
+			struct update *update);
 
 /* clusterd/core/cluster/leader_stop.c: all VMs are stopped. */
 void leader_stop(struct core *core, struct update *update);

@@ -295,6 +295,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/apply_template.h \
 	%D%/vm/apply_unfit_nodes.c \
 	%D%/vm/apply_wanted_state.c \
+	%D%/vm/apply_yield.c \
 	%D%/vm/carry/apply_carry.c \
 	%D%/vm/carry/carry.c \
 	%D%/vm/carry/carry.h \
@@ -337,6 +338,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/leader_escape.c \
 	%D%/vm/leader_follow.c \
 	%D%/vm/leader_way_on.c \
+	%D%/vm/leader_yield.c \
 	%D%/vm/pending_disks.c \
 	%D%/vm/pending_disks.h \
 	%D%/vm/apply_former.c \
@@ -346,6 +348,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/vm/pins.c \
 	%D%/vm/pins.h \
 	%D%/vm/way_on.h \
+	%D%/vm/yield.c \
+	%D%/vm/yield.h \
 	%D%/vm/leader_migrate.c \
 	%D%/vm/leader_start_queue.c \
 	%D%/vm/leader_vm.c \
@@ -474,6 +478,8 @@ unit_tests += tests/unit/clusterd/core/cluster/test_stop
 tests_unit_clusterd_core_cluster_test_stop_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/balance/test_thresholds
 tests_unit_clusterd_core_balance_test_thresholds_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/vm/test_yield
+tests_unit_clusterd_core_vm_test_yield_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_drain
 tests_unit_clusterd_core_vm_test_drain_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/vm/test_passing_disks

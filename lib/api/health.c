@@ -373,7 +373,7 @@ static bool is_asked_for(const json_t *vm)
 static bool waits_for_turn(const json_t *vm)
 {
 	return text_begins_with_any(field_message(vm, "detail"),
-				    (const char *const[]){ "vm.turn-of-", NULL });
+				    (const char *const[]){ "vm.turn-of-", "yield.awaited", NULL });
 }
 
 /*
@@ -421,6 +421,14 @@ static char *describe_mismatch(const char *wanted, const char *state, bool are_m
 	return mem_printf("should be %s but %s %s", wanted, are_many ? "are" : "is", state);
 }
 
+static bool waits_by_choice(const json_t *vm)
+{
+	return field_true(vm, "yielded") ||
+	       (field_true(vm, "yields") && !field_number(vm, "tries") &&
+		field_is(vm, "state", "stopped") &&
+		text_list_has("place.none,yield.awaits-retry", field_message(vm, "detail")));
+}
+
 /* A VM that is wanted running, by what it is doing. Returns whether it runs or moves. */
 static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 {
@@ -433,6 +441,13 @@ static bool judge_wanted_vm(struct health_check *health_check, const json_t *vm)
 
 	if (state_is_one_of(state, alive) && !restore_has_failed(vm))
 		return true;
+	if (waits_by_choice(vm)) {
+		about(health_check, "vms-yielding", "");
+		health_check->is_expected |= any_node_is_drained(health_check);
+		found_vm(health_check, STATUS_WARNING, vm, "has given way, or waits for room",
+			 "have given way, or wait for room", "yield=yes");
+		return false;
+	}
 	about(health_check, "vms-down", "");
 	health_check->remedies = show_vm_remedies(vm);
 	found_vm_alone(health_check, level_of_down(health_check, vm), vm, one, many, why, own_why);
@@ -457,6 +472,9 @@ static void judge_protection(struct health_check *health_check, const json_t *vm
 {
 	const json_t *protected = json_object_get(vm, "protected");
 
+	/* The administrator has chosen that for the VM. */
+	if (strcmp(field_message(protected, "reason"), "yield.unprotected") == 0)
+		return;
 	about(health_check, "vms-unprotected", "");
 	health_check->is_expected |= cluster_has(health_check, "disarm");
 	if (text_begins_with_any(field_message(protected, "reason"),

@@ -96,6 +96,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/volume.def \
 	%D%/volume.h \
 	%D%/way_on.def \
-	%D%/way_on.h
+	%D%/way_on.h \
+	%D%/yield.def \
+	%D%/yield.h
 unit_tests += tests/unit/messages/test_message
 EXTRA_DIST += %D%/README.md

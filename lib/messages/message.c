@@ -45,6 +45,7 @@
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "messages/way_on.h"
+#include "messages/yield.h"
 #include "messages/witness.h"
 
 enum {

@@ -42,7 +42,7 @@ static const struct fact_row vm_rows[] = {
 	{ "apart" }, { "spread" }, { "together" }, { "near" }, { "after", NULL, VM }, { "ready" },
 	{ "tags" }, { "notes" }, { "backup", "backup.schedule" },
 	{ "backup_to", "backup.store", VOLUME }, { "backup_keep", "backup.keep" },
-	{ "backup_skip", "backup.skip" },
+	{ "backup_skip", "backup.skip" }, { "yield", "yields" },
 	{ 0 },
 };
 static const struct fact_row replica_rows[] = {

@@ -114,6 +114,7 @@ static void add_settings(const struct state *state, Wire__BackupOrder *order, co
 		    vm->drain && (size_t)vm->drain < DRAIN_WORDS ? drain_words[vm->drain] : NULL);
 	add_setting(order, "template", vm->is_template ? "yes" : NULL);
 	add_setting(order, "ha", vm->no_ha ? "no" : NULL);
+	add_setting(order, "yield", vm->yields ? "yes" : NULL);
 	add_setting(order, "balance", vm->no_balance ? "no" : NULL);
 	add_setting(order, "protect_network", vm->no_protect_network ? "no" : NULL);
 	add_setting(order, "os", vm->is_windows ? "windows" : NULL);

@@ -26,6 +26,7 @@
 #include "messages/plan.h"
 #include "messages/surroundings.h"
 #include "messages/trial.h"
+#include "messages/yield.h"
 #include "placement/failover_check.h"
 #include "placement/vm_group.h"
 #include "wire/limits.h"
@@ -357,6 +358,16 @@ static void say_unlooked(const struct state *state, const Wire__Vm *vm, struct b
 			 node_name(state, (uint32_t)__builtin_ctzll(blind) + 1));
 }
 
+static void say_pushed_out(const struct state *state, const struct projected_usage *after,
+			   struct buf *text)
+{
+	_cleanup_(buf_free) struct buf names = { 0 };
+
+	projected_name_leavers(state, after, &after->pushed_out, &names);
+	if (names.len)
+		add_part(text, MSG_YIELD_PLANNED, buf_str(&names));
+}
+
 /* The state is as it will be. */
 static uint32_t say_place(const struct state *state, const struct loads *loads, uint64_t ready,
 			  struct projected_usage *after, const Wire__Vm *vm, struct buf *text)
@@ -367,6 +378,7 @@ static uint32_t say_place(const struct state *state, const struct loads *loads, 
 	if (node && node != vm->owner) {
 		say_node(state, after, vm, node, text);
 		say_unlooked(state, vm, text);
+		say_pushed_out(state, after, text);
 	} else if (!node && !place_one(state, loads, ready, vm, 0, why, sizeof(why))) {
 		add_part(text, MSG_PLAN_WAITS, why);
 	} else if (!node) {

@@ -39,13 +39,13 @@ struct trial {
 	struct plan plan;
 };
 
-static void trial_place(struct trial *trial, const uint32_t *vms, size_t n)
+static void trial_place(struct trial *trial, const uint32_t *vms, size_t n, bool yields)
 {
 	plan_free(&trial->plan);
 	trial->plan = (struct plan){ 0 };
 	placement_place_plan(trial->projected->assignment,
 			     &(struct placement_place){ .vms = vms, .vms_n = n,
-							.effort = PLAN_EFFORT },
+							.effort = PLAN_EFFORT, .yields = yields },
 			     &trial->plan);
 }
 
@@ -94,25 +94,34 @@ static size_t add_waiting_partners(const struct trial *trial, size_t wanted, con
 	return wave_n;
 }
 
-/* The leader places one priority after the other, and keeps no room for the later ones. */
-static void trial_place_by_waves(struct trial *trial, size_t wanted, const struct fate *fates,
-				 size_t n)
+static struct fate *fate_at(const struct trial *trial, struct fate *fates, size_t n, uint32_t at)
 {
-	const struct node_usage *layout = &trial->projected->layout;
+	return &fates[outage_fate_of(fates, n, trial->projected->layout.vms[at].vm) - fates];
+}
+
+/* The leader places one priority after the other, and keeps no room for the later ones. */
+static void trial_place_by_waves(struct trial *trial, size_t wanted, struct fate *fates, size_t n,
+				 bool yields)
+{
 	_cleanup_(freep) uint32_t *wave = mem_new_array(uint32_t, wanted);
 	_cleanup_(freep) int *ranks = outage_ranks(fates, n);
 	_cleanup_(freep) bool *is_tried = mem_new_array(bool, wanted);
 	int above = INT_MAX;
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
+		const struct node_usage *layout = &trial->projected->layout;
+
+		if (fates[i].vm->yielded &&
+		    layout->vms[node_usage_at(layout, fates[i].vm->id)].is_meek)
+			ranks[i] = -1;
 		ranks[i] += fates[i].lead * RANKS_PER_LEAD;
+	}
 	for (size_t placed = 0, wave_n; placed < wanted; placed += wave_n) {
 		int top = INT_MIN;
 
 		wave_n = 0;
 		for (size_t i = 0; i < wanted; i++) {
-			int rank = ranks[outage_fate_of(fates, n, layout->vms[trial->lost[i]].vm) -
-					 fates];
+			int rank = ranks[fate_at(trial, fates, n, trial->lost[i]) - fates];
 
 			is_tried[i] = rank >= above;
 			if (is_tried[i] || rank < top)
@@ -122,7 +131,14 @@ static void trial_place_by_waves(struct trial *trial, size_t wanted, const struc
 			wave[wave_n++] = trial->lost[i];
 		}
 		trial_place(trial, wave,
-			    add_waiting_partners(trial, wanted, is_tried, wave, wave_n));
+			    add_waiting_partners(trial, wanted, is_tried, wave, wave_n),
+			    yields && !fate_at(trial, fates, n, wave[0])->migrates);
+		for (size_t i = 0; i < trial->plan.steps_n; i++) {
+			const struct plan_step *step = &trial->plan.steps[i];
+
+			if (step->waits)
+				fate_at(trial, fates, n, step->vm)->awaits_room = true;
+		}
 		above = top;
 	}
 }
@@ -151,7 +167,7 @@ static void trial_explain(const struct trial *trial, uint32_t vm, struct outlook
 	bool by_rule = false;
 	size_t named = 0;
 
-	*ret = (struct outlook_cause){ 0 };
+	*ret = (struct outlook_cause){ .yields = layout->vms[vm].yields };
 	placement_explain_vm(assignment, vm, false, judged);
 	for (size_t i = 0; i < layout->cluster.nodes_n; i++) {
 		const Wire__Vm *other = state_vm(trial->state, layout->vms[judged[i].other].vm);
@@ -192,7 +208,7 @@ void outlook_explain(const struct state *state, struct projected_usage *projecte
 	for (uint32_t v = 0; v < assignment->of->vms_n; v++)
 		if (assignment->on[v] && !(assignment->on[v] & ~dead))
 			trial.lost[trial.lost_n++] = v;
-	trial_place(&trial, trial.lost, trial_begin(&trial, dead));
+	trial_place(&trial, trial.lost, trial_begin(&trial, dead), true);
 	trial_explain(&trial, vm, ret);
 	trial_end(&trial);
 }
@@ -289,7 +305,11 @@ void outlook_place(const struct state *state, struct projected_usage *projected,
 		if (!stays || !stays[i])
 			trial.lost[trial.lost_n++] =
 				node_usage_at(&projected->layout, fates[i].vm->id);
-	trial_place_by_waves(&trial, trial_begin(&trial, failure->nodes), fates, n);
+	trial_place_by_waves(&trial, trial_begin(&trial, failure->nodes), fates, n,
+			     failure->kind != FAILURE_UPLINK);
+	buf_reset(&projected->would_yield);
+	buf_append(&projected->would_yield, projected->assignment->leavers,
+		   projected->assignment->leavers_n * sizeof(struct assignment_leaver));
 	for (size_t i = 0; i < n; i++) {
 		uint32_t at = node_usage_at(&projected->layout, fates[i].vm->id);
 		uint64_t on = projected->assignment->on[at] & ~failure->nodes;
@@ -313,6 +333,8 @@ void outlook_free(struct outlook *outlook)
 {
 	idmap_free(&outlook->causes, kept_cause_free);
 	free(outlook->outages);
+	for (size_t i = 0; i < PLAN_NODES; i++)
+		free(outlook->yielders[i]);
 	*outlook = (struct outlook){ 0 };
 }
 
@@ -331,7 +353,8 @@ static void keep_longer_outage(struct outlook_outage *kept, enum failure_kind ki
 {
 	if (fate->to &&
 	    (!kept->comes_back || outage_total(&fate->outage).ms > outage_total(&kept->times).ms))
-		*kept = (struct outlook_outage){ fate->vm->id, true, kind, fate->outage };
+		*kept = (struct outlook_outage){ fate->vm->id, true, kind, fate->outage,
+						 fate->from };
 }
 
 static void look_at_death(struct outlook *outlook, const struct state *state,
@@ -348,6 +371,12 @@ static void look_at_death(struct outlook *outlook, const struct state *state,
 	causes = mem_new_array(struct outlook_cause, n);
 	outlook_place(state, now, &failure, fates, n, NULL, causes);
 	outlook_let_go(now, &held);
+	if (now->would_yield.len) {
+		struct buf names = { 0 };
+
+		projected_name_leavers(state, now, &now->would_yield, &names);
+		outlook->yielders[plan_lowest(node) - 1] = buf_steal_str(&names);
+	}
 	for (size_t i = 0; i < n; i++)
 		if (causes[i].nodes || causes[i].lacking)
 			idmap_put(&outlook->causes, fates[i].vm->id,

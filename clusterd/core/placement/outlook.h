@@ -15,6 +15,7 @@
 struct outlook_cause {
 	char *nodes;		/* the nodes with their objections; NULL: all of them lack room */
 	const char *lacking;	/* what the first one without room lacks, in words; NULL: none */
+	bool yields;		/* the VM has agreed to wait for room */
 };
 void outlook_cause_free(struct outlook_cause *cause);
 
@@ -51,6 +52,7 @@ struct outlook {
 	struct idmap causes;		/* by VM id: struct outlook_cause */
 	struct outlook_outage *outages;	/* one for each VM, ascending */
 	size_t outages_n;
+	char *yielders[PLAN_NODES];	/* the VMs that would give way if node n died, at n - 1 */
 	uint64_t index, ready, made_ms;
 	bool is_made;
 };
@@ -67,6 +69,7 @@ struct outlook_outage {
 	bool comes_back;
 	enum failure_kind kind;
 	struct outage_times times;
+	uint32_t node;			/* that dies */
 };
 /* NULL: it would not come back. */
 const struct outlook_outage *outlook_outage_of(const struct outlook *outlook, uint64_t vm);

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/placement/candidates.h"
+#include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/needed_files.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/site/site.h"
@@ -20,6 +21,7 @@
 #include "clusterd/core/vm/mtu.h"
 #include "clusterd/core/vm/objections.h"
 #include "clusterd/core/vm/uplink.h"
+#include "clusterd/core/vm/yield.h"
 #include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 #include "csv/volume.h"
@@ -553,6 +555,14 @@ static bool widen_masks(struct node_usage *layout, const uint32_t *vms, size_t n
 	return is_wider;
 }
 
+static void plan_anew(struct assignment *assignment, const struct placement_place *restart,
+		      struct plan *plan)
+{
+	plan_free(plan);
+	assignment_reset(assignment);
+	placement_place_plan(assignment, restart, plan);
+}
+
 /*
  * VMs for which there is no room elsewhere go to nodes that they were to avoid. All are planned
  * anew, or VMs of lower priority would have taken the room there. That can displace others, so the
@@ -567,33 +577,81 @@ static void plan_again(struct assignment *assignment, struct node_usage *layout,
 	     is_second = true) {
 		if (is_second)
 			widen_masks(layout, restart->vms, restart->vms_n, restart->move, again);
-		plan_free(plan);
-		assignment_reset(assignment);
-		placement_place_plan(assignment, restart, plan);
+		plan_anew(assignment, restart, plan);
 	}
+}
+
+static unsigned yield_tries(const struct place_yielding *yielding, const Wire__Vm *vm)
+{
+	const struct place_yield_tries *tries =
+		yielding->tries ? idmap_get(yielding->tries, vm->id) : NULL;
+
+	return tries ? tries->n : 0;
+}
+
+/* To ask all nodes about each VM that yields would take long, so only the chosen ones are. */
+static bool let_yielders_move(const struct state *state, uint64_t ready, struct node_usage *layout,
+			      const struct plan *plan, const struct place_yielding *yielding)
+{
+	bool has_any = false;
+
+	for (const struct plan_step *step = plan->steps; step < plan->steps + plan->steps_n;
+	     step++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, step->vm);
+
+		if (step->reason != PLAN_GIVES_WAY || step->vm == step->for_vm || *vm->together ||
+		    vm->drain != WIRE__VM__DRAIN__LIVE || vm->wanted != WIRE__VM__WANTED__RUNNING ||
+		    judge_definition(vm, JUDGE_LIVE) || yield_tries(yielding, vm))
+			continue;
+		layout->vms[step->vm].moves =
+			place_open_nodes(state, ready, &(struct evicted_vm){ vm, vm->drain });
+		has_any |= layout->vms[step->vm].moves != 0;
+	}
+	return has_any;
 }
 
 /*
  * Asks the planner for those VMs, whose masks are in the layout. evacuees: as above; again: by
- * position, the nodes that a VM is to avoid while another has room.
+ * position, the nodes that a VM is to avoid while another has room. Returns the number of places.
  */
-static void run_planner(const struct state *state, uint64_t ready, struct node_usage *layout,
-			const struct placement_place *restart, const struct evicted_vm *evacuees,
-			const uint64_t *again, struct placement_request *ret_places)
+static size_t run_planner(const struct state *state, uint64_t ready, struct node_usage *layout,
+			  const struct placement_place *restart, const struct evicted_vm *evacuees,
+			  const uint64_t *again, struct placement_request *ret_places,
+			  struct place_yielding *yielding)
 {
 	struct assignment *assignment = assignment_new(&layout->cluster);
+	struct placement_place gently = *restart;
+	struct buf yields = { 0 };
 	struct plan plan = { 0 };
+	size_t n = 0;
 
-	placement_place_plan(assignment, restart, &plan);
-	plan_again(assignment, layout, restart, again, &plan);
-	for (size_t i = 0; i < plan.steps_n; i++)
-		ret_places[i] = (struct placement_request){ .vm = layout->vms[plan.steps[i].vm].vm,
-							    .node = plan.steps[i].to };
+	/* No VM gives way as long as a node that was to be avoided has room. */
+	gently.yields = false;
+	placement_place_plan(assignment, &gently, &plan);
+	plan_again(assignment, layout, &gently, again, &plan);
+	if (restart->yields && plan.unplaced_n)
+		plan_anew(assignment, restart, &plan);
+	if (restart->yields && evacuees && let_yielders_move(state, ready, layout, &plan, yielding))
+		plan_anew(assignment, restart, &plan);
+	for (const struct plan_step *step = plan.steps; step < plan.steps + plan.steps_n; step++) {
+		uint64_t vm = layout->vms[step->vm].vm, for_vm = layout->vms[step->for_vm].vm;
+
+		if (step->reason == PLAN_GIVES_WAY)
+			buf_append(&yields, &(struct place_yield){ vm, for_vm, step->to },
+				   sizeof(struct place_yield));
+		else
+			ret_places[n++] = (struct placement_request){ vm, step->to, step->waits };
+	}
 	for (size_t i = 0; i < plan.unplaced_n; i++)
 		explain_unplaced(state, layout, assignment, ready, plan.unplaced[i], evacuees,
-				 &ret_places[plan.steps_n + i]);
+				 &ret_places[n++]);
+	if (yielding) {
+		yielding->vms = (void *)yields.data;
+		yielding->n = yields.len / sizeof(*yielding->vms);
+	}
 	plan_free(&plan);
 	assignment_free(assignment);
+	return n;
 }
 
 static uint64_t in_quarantine(const struct state *state)
@@ -661,7 +719,8 @@ static uint64_t *candidates_for_many(const struct state *state, uint64_t ready, 
 
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
-	       const bool *overdue, struct placement_request *ret_places)
+	       const bool *overdue, struct placement_request *ret_places,
+	       struct place_yielding *yielding)
 {
 	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
 	uint64_t tries = state_setting_number(state, SET_RESTART_TRIES_TOTAL);
@@ -672,6 +731,10 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 	struct node_usage layout;
 
 	node_usage_make(state, loads, NULL, &layout);
+	restart.yields = yielding && layout.has_yielders;
+	for (size_t v = 0; restart.yields && v < layout.cluster.vms_n; v++)
+		if (yield_is_stopping(state_at(state, WIRE__TABLE__TABLE_VM, v)))
+			layout.vms[v].leaves = layout.vms[v].on;
 	for (size_t i = 0; i < n; i++) {
 		uint32_t at = node_usage_at(&layout, vms[i]->id);
 		uint64_t mask = candidates && vms[i]->phase == WIRE__VM__PHASE__OFF
@@ -699,7 +762,7 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 		if (stay && stay[i])
 			prefer_node(&layout.vms[wanted[i]], stay[i]);
 	}
-	run_planner(state, ready, &layout, &restart, NULL, again, ret_places);
+	run_planner(state, ready, &layout, &restart, NULL, again, ret_places, yielding);
 	node_usage_done(&layout);
 	free(again);
 	free(wanted);
@@ -767,9 +830,30 @@ uint64_t place_avoided_by_drain(const struct state *state, uint64_t ready,
 	return lost | doubtful_nodes(state, evacuee, best_of(mask, 0, lost), unreached);
 }
 
-void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
-		    const struct evicted_vm *evacuees, size_t n,
-		    struct placement_request *ret_places)
+/* A drain has the time to wait for a VM that is being saved, or is migrating away. */
+static void limit_yielding_to_drain(const struct state *state, struct node_usage *layout,
+				    const struct place_yielding *yielding)
+{
+	for (size_t v = 0; v < layout->cluster.vms_n; v++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
+		struct plan_vm *planned = &layout->vms[v];
+		uint32_t to = vm->queued ? vm->queued->to : vm->to;
+
+		if (!planned->yields)
+			continue;
+		if (vm->yielded)
+			planned->leaves = planned->on;
+		else if (vm->queued || vm_phase_moving((enum vm_phase)vm->phase))
+			planned->leaves = planned->on & ~plan_bit(to);
+		planned->yields = !planned->leaves && vm->phase == WIRE__VM__PHASE__RUN &&
+				  yield_tries(yielding, vm) < PLACE_YIELD_TRIES &&
+				  yield_can_save(state, vm);
+	}
+}
+
+size_t place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
+		      const struct evicted_vm *evacuees, size_t n,
+		      struct placement_request *ret_places, struct place_yielding *yielding)
 {
 	uint64_t *again = mem_new_array(uint64_t, state_count(state, WIRE__TABLE__TABLE_VM));
 	uint32_t *leaving = mem_new_array(uint32_t, n);
@@ -779,6 +863,9 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 
 	node_usage_make(state, loads, NULL, &layout);
 	reserve_queued_moves(state, &layout);
+	restart.yields = yielding && layout.has_yielders;
+	if (restart.yields)
+		limit_yielding_to_drain(state, &layout, yielding);
 	for (size_t i = 0; i < n; i++) {
 		uint64_t mask = nodes_for(state, ready, &evacuees[i]) & ~quarantine;
 
@@ -799,11 +886,13 @@ void place_evacuees(const struct state *state, const struct loads *loads, uint64
 			evacuees[i].method == WIRE__VM__DRAIN__STOP;
 		/* The room at its queued target is promised to this VM alone. */
 		layout.vms[leaving[i]].on = node_usage_on(evacuees[i].vm, NULL);
+		layout.vms[leaving[i]].leaves = 0;
 	}
-	run_planner(state, ready, &layout, &restart, evacuees, again, ret_places);
+	n = run_planner(state, ready, &layout, &restart, evacuees, again, ret_places, yielding);
 	node_usage_done(&layout);
 	free(leaving);
 	free(again);
+	return n;
 }
 
 uint32_t place_one(const struct state *state, const struct loads *loads, uint64_t ready,

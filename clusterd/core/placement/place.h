@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/idmap.h"
 #include "clusterd/core/placement/load_reports.h"
 #include "clusterd/core/state/state.h"
 #include "clusterd/core/vm/affinity.h"
@@ -64,18 +65,39 @@ uint64_t place_movable(const struct state *state, uint64_t ready, const Wire__Vm
 struct placement_request {
 	uint64_t vm;
 	uint32_t node;			/* 0: nowhere, and why says so */
+	bool waits;			/* until VMs that give way have left */
 	char why[900];
 };
+
+/* The VMs that are to give way for a plan (clusterd/core/vm/yield.h). */
+struct place_yielding {
+	const struct idmap *tries;	/* by VM id: struct place_yield_tries; or NULL */
+	struct place_yield {
+		uint64_t vm, for_vm;	/* the same if the VM itself has no place */
+		uint32_t to;		/* the node to which it migrates instead; else 0 */
+	} *vms;				/* the caller frees them */
+	size_t n;
+};
+/*
+ * How often drains have asked a VM to give way. The first try is a migration if there is room for
+ * that, and the others are saves. After the last one, other VMs are asked.
+ */
+struct place_yield_tries {
+	unsigned n;
+	uint64_t last_ms;
+};
+enum { PLACE_YIELD_TRIES = 3 };
 
 /*
  * Places VMs that no node holds. ready: nodes whose daemons are in the open epoch (bit n-1);
  * shun[i]: nodes to avoid for the i-th VM while another has room, as all do with those in
  * quarantine; stay[i]: node to prefer; overdue[i]: its last try is no longer kept for a node on
- * which it has not failed.
+ * which it has not failed. With yielding NULL, no VM gives way.
  */
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
-	       const bool *overdue, struct placement_request *ret_places);
+	       const bool *overdue, struct placement_request *ret_places,
+	       struct place_yielding *yielding);
 
 /* A VM that runs, and is to leave its node that way. avoided and stay: as above. */
 struct evicted_vm {
@@ -90,10 +112,13 @@ uint64_t place_open_nodes(const struct state *state, uint64_t ready,
 /* The nodes that place_evacuees() takes last, so that the plan of a drain can do the same. */
 uint64_t place_avoided_by_drain(const struct state *state, uint64_t ready,
 				const struct evicted_vm *evacuee);
-/* Other nodes for them. Those that must be together go together. */
-void place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
-		    const struct evicted_vm *evacuees, size_t n,
-		    struct placement_request *ret_places);
+/*
+ * Other nodes for them. Those that must be together go together. Returns the number of places,
+ * which is n without the VMs that give way themselves.
+ */
+size_t place_evacuees(const struct state *state, const struct loads *loads, uint64_t ready,
+		      const struct evicted_vm *evacuees, size_t n,
+		      struct placement_request *ret_places, struct place_yielding *yielding);
 
 /* One VM, away from the nodes of `not`. 0 and why if there is no place. */
 uint32_t place_one(const struct state *state, const struct loads *loads, uint64_t ready,

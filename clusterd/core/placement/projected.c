@@ -9,6 +9,7 @@
 #include "clusterd/core/vm/mtu.h"
 #include "clusterd/core/vm/objections.h"
 #include "clusterd/core/vm/uplink.h"
+#include "messages/fence.h"
 #include "placement/place.h"
 
 /* For VMs that are yet to start: after a cold start these are many, and no plan is made here. */
@@ -40,7 +41,7 @@ static uint64_t goes_to(const Wire__Vm *vm)
 {
 	if (vm->unmanaged)
 		return vm_holders(vm);
-	if (!projected_counts(vm))
+	if (!projected_counts(vm) || (vm->yielded && !vm->yielded->is_stuck))
 		return 0;
 	if (vm->queued)
 		return vm_phase_bit(vm->queued->to);
@@ -59,7 +60,7 @@ static uint64_t goes_to(const Wire__Vm *vm)
 static void start_rest(struct projected_usage *projected, const struct state *state)
 {
 	uint32_t *vms = mem_new_array(uint32_t, projected->layout.cluster.vms_n);
-	struct placement_place restart = { .vms = vms, .effort = START_EFFORT };
+	struct placement_place restart = { .vms = vms, .effort = START_EFFORT, .yields = true };
 	struct plan plan = { 0 };
 
 	for (uint32_t v = 0; v < projected->layout.cluster.vms_n; v++)
@@ -68,6 +69,9 @@ static void start_rest(struct projected_usage *projected, const struct state *st
 			vms[restart.vms_n++] = v;
 	if (restart.vms_n)
 		placement_place_plan(projected->assignment, &restart, &plan);
+	buf_append(&projected->pushed_out, projected->assignment->leavers,
+		   projected->assignment->leavers_n * sizeof(struct assignment_leaver));
+	assignment_forget_leavers(projected->assignment);
 	plan_free(&plan);
 	free(vms);
 }
@@ -106,6 +110,11 @@ static void project_restarts(struct projected_usage *projected, const struct sta
 
 		projected->layout.vms[v].on = projected->assignment->on[v];
 		node_usage_takes_next(state, loads, vm, projected->layout.vms[v].takes);
+		/* One that has given way has its own priority again once it runs. */
+		if (projected->assignment->on[v]) {
+			projected->layout.vms[v].priority = node_usage_priority(vm);
+			projected->layout.vms[v].is_meek = false;
+		}
 	}
 	assignment_free(projected->assignment);
 	projected->assignment = assignment_new(&projected->layout.cluster);
@@ -128,6 +137,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 	uint64_t faulty = uplink_nodes_with_faults(state);
 
 	node_usage_make(state, loads, NULL, &ret->layout);
+	ret->pushed_out = ret->would_yield = (struct buf){ 0 };
 	ret->alive = nodes_running_vms(state);
 	ret->taking = candidates_find(state, ready, candidates);
 	for (size_t v = 0; v < n; v++) {
@@ -148,7 +158,7 @@ void projected_make(const struct state *state, const struct loads *loads, uint64
 	ret->assignment = assignment_new(&ret->layout.cluster);
 	start_by_mtu(ret, state);
 	start_rest(ret, state);
-	if (any_waits_for_restart(state))
+	if (ret->layout.has_yielders || any_waits_for_restart(state))
 		project_restarts(ret, state, loads);
 	free(candidates);
 }
@@ -157,4 +167,20 @@ void projected_free(struct projected_usage *projected)
 {
 	assignment_free(projected->assignment);
 	node_usage_done(&projected->layout);
+	buf_free(&projected->pushed_out);
+	buf_free(&projected->would_yield);
+}
+
+void projected_name_leavers(const struct state *state, const struct projected_usage *projected,
+			    const struct buf *leavers, struct buf *out)
+{
+	enum { NAMED_MAX = 10 };
+	const struct assignment_leaver *all = (const void *)leavers->data;
+	size_t n = leavers->len / sizeof(*all);
+
+	for (size_t i = 0; i < n && i < NAMED_MAX; i++)
+		buf_printf(out, "%s%s", i ? ", " : "",
+			   state_vm(state, projected->layout.vms[all[i].vm].vm)->name);
+	if (n > NAMED_MAX)
+		buf_printf(out, MSG_FENCE_AND_MORE, n - NAMED_MAX);
 }

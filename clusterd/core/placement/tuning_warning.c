@@ -104,7 +104,7 @@ static void warn_of_start(struct state *state, const struct loads *loads, uint64
 	vm = state_vm_named(state, adds ? command->vm_add->vm->name : command->vm_want->name);
 	if (verdict->code == WIRE__VERDICT__CODE__OK && vm && !vm->n_maybe && !vm->unmanaged &&
 	    vm->wanted == WIRE__VM__WANTED__RUNNING)
-		place_vms(state, loads, ready, &vm, 1, NULL, NULL, NULL, &place);
+		place_vms(state, loads, ready, &vm, 1, NULL, NULL, NULL, &place, NULL);
 	warn_of_pins(state, vm, place.node, out);
 	node = state_node(state, place.node);
 	if (vm && node && !adds)

@@ -5,12 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/core/balance/balance.h"
 #include "clusterd/core/cluster/hardware.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/host_resources.h"
+#include "clusterd/core/vm/yield.h"
 
 /* An agent may report any number: it is clamped, so that sums do not overflow. */
 static int64_t clamp_amount(uint64_t told)
@@ -293,6 +295,21 @@ void node_usage_check_devices(struct node_usage *layout, const struct state *sta
 	learn_rules(layout, state, true);
 }
 
+/* A VM that has given way returns behind all others, so that no forecast depends on its return. */
+static void learn_yielding(struct node_usage *layout, const struct state *state)
+{
+	_cleanup_(freep) bool *yields = yield_find(state, &layout->rules);
+
+	for (size_t i = 0; yields && i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		layout->vms[i].yields = yields[i];
+		layout->vms[i].is_meek = yield_is_meek(vm);
+		layout->vms[i].priority = vm->yielded ? -1 : layout->vms[i].priority;
+	}
+	layout->has_yielders = yields;
+}
+
 void node_usage_make(const struct state *state, const struct loads *loads, const Wire__Vm *judged,
 		     struct node_usage *ret)
 {
@@ -314,6 +331,7 @@ void node_usage_make(const struct state *state, const struct loads *loads, const
 			to->preferred[p] = vm->preferred_owners[p];
 	}
 	learn_rules(ret, state, false);
+	learn_yielding(ret, state);
 	ret->cluster.nodes = ret->nodes;
 	ret->cluster.vms = ret->vms;
 	ret->cluster.vms_n = vms_n;

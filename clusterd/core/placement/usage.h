@@ -57,7 +57,7 @@ struct node_usage {
 	struct plan_node nodes[PLAN_NODES];
 	struct plan_vm *vms;
 	struct affinity_rules rules;
-	bool checks_devices;
+	bool checks_devices, has_yielders;
 };
 void node_usage_make(const struct state *state, const struct loads *loads, const Wire__Vm *judged,
 		     struct node_usage *ret);

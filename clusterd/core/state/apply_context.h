@@ -336,6 +336,8 @@ unsigned apply_drain_undo(struct apply *apply, uint32_t node, bool failback);
 void apply_merges_resume(struct apply *apply, uint32_t node);
 /* Sends a VM back that a failback has found on its way, once it has arrived. */
 void apply_failback_settle(struct apply *apply, Wire__Vm *vm);
+/* Ends Vm.yielded when the VM has a place again, or needs none. */
+void apply_yield_settle(Wire__Vm *vm);
 
 /* apply_former.c: an administrator is about to replace the VM's definition with that one. */
 void apply_former_keep(struct apply *apply, Wire__Vm *vm, const char *xml);
@@ -447,7 +449,10 @@ const char *apply_vm_turn(struct apply *apply, Wire__Vm *vm, const Wire__VmStep 
 char *apply_image_name(const struct apply *apply, const Wire__Vm *vm, const char *given);
 /* A drain sends the VM there when its turn comes; false: it cannot go. Refuses nothing. */
 bool apply_vm_send(struct apply *apply, Wire__Vm *vm, uint32_t to);
-/* A cluster stop saves the VM's memory where it runs. NULL, or why not. */
+/* The VM's memory is saved where it runs. cause ends its operation. NULL, or why not. */
+const char *apply_vm_begin_save(struct apply *apply, Wire__Vm *vm, const char *image,
+				const char *cause);
+/* The same, if a stop of the cluster or of its node calls for it. */
 const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *image);
 /* The measured speed of migrations to and from a node is void; 0: of all nodes. */
 void apply_links_forget(struct apply *apply, uint32_t node);

@@ -143,6 +143,7 @@ enum feature {
 	FEATURE_SAVE_AWAITS_CHANGE = 4,	/* no save or planned stop cuts a hot-plug short */
 	FEATURE_MOVES_AWAIT_IMAGES = 4,	/* an escape or a follow waits for work on images */
 	FEATURE_NODE_SHUTDOWN = 4,	/* a node is drained and powered off, and is not missed */
+	FEATURE_YIELD = 4,		/* a VM gives way to more important ones */
 	FEATURE_DISK_BUSES = 4,	/* records have the bus of each disk, so its change is pending */
 	FEATURE_NO_RESET_BEFORE_STOP = 4, /* a VM whose stop is due is not reset or rebooted */
 };

@@ -10,6 +10,7 @@
 #include "clusterd/core/state/settings.h"
 #include "clusterd/core/vm/readiness.h"
 #include "clusterd/core/vm/start_queue.h"
+#include "clusterd/core/vm/yield.h"
 #include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 
@@ -233,22 +234,27 @@ static void schedule_start(struct timetable *table, const struct turn *turn)
 	struct span *parts = turn->fate->outage.parts;
 	uint64_t free_ms = parts[OUTAGE_NOTICE].ms + parts[OUTAGE_PROOF].ms;
 	struct span due = time_after_others(table, turn->fate->vm, free_ms), time = { due.ms };
+	uint64_t yield_ms = turn->fate->awaits_room ? YIELD_GRACE_S * UINT64_C(1000) : 0;
 	size_t n_lanes;
 	_cleanup_(freep) struct span **lanes = lanes_of_start(table, turn->fate, &n_lanes);
 
 	if (!turn->depth)
 		wait_for_span(&time, table->wave);
+	time.ms += yield_ms;
 	for (size_t i = 0; i < n_lanes; i++)
 		wait_for_span(&time, *lanes[i]);
 	parts[OUTAGE_AFTER] = (struct span){ due.ms - free_ms, due.is_partial };
-	parts[OUTAGE_TURN] = (struct span){ time.ms - due.ms, time.is_partial };
+	parts[OUTAGE_YIELD] = (struct span){ yield_ms };
+	parts[OUTAGE_TURN] = (struct span){ time.ms - due.ms - yield_ms, time.is_partial };
 	learn_own_times(turn->fate);
 	parts[OUTAGE_START].is_partial |= outage_has_nfs_locks(table->state, turn->fate->vm);
 	time.ms += parts[OUTAGE_START].ms;
 	time.is_partial |= parts[OUTAGE_START].is_partial;
 	for (size_t i = 0; i < n_lanes; i++)
 		*lanes[i] = time;
-	wait_for_span(&table->all_run, time);
+	/* Lower priorities do not wait for a VM that waits for room. */
+	if (!yield_ms)
+		wait_for_span(&table->all_run, time);
 }
 
 static void schedule_starts(const struct state *state, struct fate *fates, size_t n)

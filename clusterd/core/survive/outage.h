@@ -17,6 +17,7 @@ enum outage_part {
 	OUTAGE_NOTICE,
 	OUTAGE_PROOF,
 	OUTAGE_AFTER,		/* the wait for the VMs of after= */
+	OUTAGE_YIELD,		/* the wait for VMs that give way */
 	OUTAGE_TURN,
 	OUTAGE_START,		/* until QEMU runs; after a lost uplink, the migration */
 	OUTAGE_BOOT,		/* until ready= is met */
@@ -47,6 +48,8 @@ struct fate {
 	uint32_t from, to;		/* nodes; to 0: it does not come back */
 	struct outage_times outage;
 	int lead;			/* a higher one is placed earlier, whatever the priority */
+	bool migrates;			/* it is to move live, so no VM gives way to it */
+	bool awaits_room;		/* it waits for VMs that give way */
 };
 
 /* The fate of that VM among fates in ascending order; NULL: it has none. */

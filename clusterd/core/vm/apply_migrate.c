@@ -165,16 +165,13 @@ static void migration_begin(struct apply *apply, Wire__Vm *vm, uint32_t id, Wire
 		       state_operation(apply->state, vm->op)->reason);
 }
 
-const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
+const char *apply_vm_begin_save(struct apply *apply, Wire__Vm *vm, const char *given,
+				const char *cause)
 {
-	const Wire__Halt *halt = state_cluster(apply->state)->halt;
 	uint32_t against = vm_work_against(apply->state, vm, VM_ASK_SAVE, 0);
 	bool stops = vm->phase == WIRE__VM__PHASE__STOPPING;
 	_cleanup_(freep) char *image = NULL;
 
-	if (stops ? !overdue_stop_needs_save(apply->state, vm, apply->command->time_ms)
-		  : !halt || !halt->save)
-		return MSG_VM_SAVE_UNWANTED;
 	/* Work on images, or a second copy, may have turned up since the save was proposed. */
 	if (against)
 		return against & WORK_SECOND_COPY ? MSG_VM_SAVE_SECOND_COPY : MSG_VM_STALE;
@@ -190,7 +187,7 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 		record_text(&vm->detail, "");
 		vm->overdue = true;
 	}
-	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_VM_CLUSTER_STOPPED);
+	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, cause);
 	/* A reset that was asked of the run before must not strike when it goes on. */
 	vm->action = WIRE__VM__ACTION__NO_ACTION;
 	vm->from = vm->owner;
@@ -202,6 +199,17 @@ const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
 	record_text(&vm->image, image);
 	apply_vm_move_to(apply, vm, VM_PHASE_SAVING);
 	return NULL;
+}
+
+const char *apply_vm_save(struct apply *apply, Wire__Vm *vm, const char *given)
+{
+	const Wire__Halt *halt = state_cluster(apply->state)->halt;
+
+	if (vm->phase == WIRE__VM__PHASE__STOPPING
+		    ? !overdue_stop_needs_save(apply->state, vm, apply->command->time_ms)
+		    : !halt || !halt->save)
+		return MSG_VM_SAVE_UNWANTED;
+	return apply_vm_begin_save(apply, vm, given, MSG_VM_CLUSTER_STOPPED);
 }
 
 static void wait_for_turn(Wire__Vm *vm, const Wire__VmMove *move)

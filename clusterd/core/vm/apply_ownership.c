@@ -15,8 +15,10 @@
 #include "clusterd/core/vm/carry/carry.h"
 #include "clusterd/core/vm/cpu_compat.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/yield.h"
 #include "messages/carry.h"
 #include "messages/vm.h"
+#include "messages/yield.h"
 
 #define PHASE(x) WIRE__VM__PHASE__##x
 
@@ -432,6 +434,8 @@ void apply_vm_tell_waiting(struct apply *apply, Wire__Vm *vm)
 
 static const char *take_leader_step(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *s)
 {
+	if (s->yields)
+		return apply_yield_step(apply, vm, s);
 	if (s->force)
 		return step_force(apply, vm);
 	if (s->settled) {
@@ -444,7 +448,9 @@ static const char *take_leader_step(struct apply *apply, Wire__Vm *vm, const Wir
 	if (s->next == s->phase) {
 		if (s->phase == PHASE(OFF) || s->phase == PHASE(SAVED))
 			apply_vm_order_try(apply, vm);
-		apply_vm_tell_waiting(apply, vm);
+		/* That wait is short, and a start that was asked for goes on after it. */
+		if (!message_is(s->detail, MSG_YIELD_AWAITED))
+			apply_vm_tell_waiting(apply, vm);
 		return NULL;
 	}
 	if ((s->next == PHASE(STARTING) || s->next == PHASE(RESTORING)) &&

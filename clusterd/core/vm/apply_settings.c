@@ -19,6 +19,7 @@
 #include "clusterd/core/vm/drain.h"
 #include "clusterd/core/vm/identity.h"
 #include "clusterd/core/vm/location_check.h"
+#include "clusterd/core/vm/yield.h"
 #include "messages/load.h"
 #include "messages/vm.h"
 #include "migrate/slowdown_stall.h"
@@ -138,6 +139,16 @@ static bool set_balance(struct apply *apply, Wire__Vm *vm, const char *value)
 		return false;
 	vm->no_balance = !yes;
 	vm->held_on = 0;
+	return true;
+}
+
+static bool set_yield(struct apply *apply, Wire__Vm *vm, const char *value)
+{
+	bool yes;
+
+	if (!yes_no(apply, "yield", value, &yes))
+		return false;
+	vm->yields = yes;
 	return true;
 }
 
@@ -412,6 +423,7 @@ static const struct {
 	enum feature feature;	/* 0: every version has it */
 } sets[] = {
 	{ "priority", set_priority },
+	{ "yield", set_yield, FEATURE_YIELD },
 	{ "ha", set_ha },
 	{ "managed", set_managed },
 	{ "template", set_template, FEATURE_TEMPLATES },
@@ -525,6 +537,7 @@ void apply_vm_set(struct apply *apply)
 	}
 	apply->id = vm->id;
 	change_hands(apply, vm);
+	apply_yield_advise(apply, vm);
 	for (size_t i = 0; i < set->n_changes; i++)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_VM_SETTING_CHANGED,
 			       set->changes[i]->key, set->changes[i]->value, apply->command->who);

@@ -133,6 +133,7 @@ void apply_clone_inherit(struct apply *apply, const Wire__VmOrigin *origin, Wire
 	vm->on_hang = source->on_hang;
 	vm->hang_timeout_s = source->hang_timeout_s;
 	vm->no_balance = source->no_balance;
+	vm->yields = source->yields;
 	vm->back_s = source->back_s;
 	vm->max_cpu_wait = source->max_cpu_wait;
 	vm->max_memory_wait = source->max_memory_wait;

@@ -503,6 +503,7 @@ void exec_ask_save(struct vm_context *context)
 	request->save->ends_backup = snapshots_must_yield(context->core->state, context->vm);
 	/* When all are to be off, it comes back where its disks are. */
 	request->save->leaves = context->vm->to && context->vm->to != context->core->node;
+	request->save->checks = context->vm->yielded != NULL;
 	request->save->live = request->save->leaves &&
 			      migration_methods_save_live(context->core->state, context->vm);
 	exec_shared_paths(context->core->state, &request->save->shared_paths,

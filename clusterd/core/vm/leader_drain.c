@@ -446,14 +446,43 @@ static void wait_for_place(struct core *core, struct drain *drain,
 		drain->busy++;
 }
 
+/* A VM that is busy with something else is asked when that is over. */
+static void ask_to_yield(struct core *core, const struct drain *drain,
+			 const struct place_yield *yield, struct update *update)
+{
+	const Wire__Vm *vm = state_vm(core->state, yield->vm);
+	struct place_yield_tries *tries = idmap_get(&core->leader->yielders, vm->id);
+
+	if (!tries) {
+		tries = mem_new(struct place_yield_tries);
+		idmap_put(&core->leader->yielders, vm->id, tries);
+	}
+	if (vm_work_against(core->state, vm, VM_ASK_DRAIN, 0) ||
+	    (tries->n && !leader_lasted(core, tries->last_ms, AGAIN_MS, update)))
+		return;
+	tries->n++;
+	tries->last_ms = core->now_ms;
+	update_wake(update, core->now_ms + AGAIN_MS);
+	if (yield->to)
+		propose_move(core, drain, vm, yield->to, update);
+	else
+		leader_yield_save(core, vm, (uint32_t)drain->node->id, update);
+}
+
 static void send_all(struct core *core, struct drain *drain, struct update *update)
 {
 	struct placement_request *places = mem_new_array(struct placement_request, drain->vms_n);
+	struct place_yielding yielding = { &core->leader->yielders };
+	size_t n = 0;
 
 	if (drain->vms_n)
-		place_evacuees(core->state, &core->loads, core->standing.ready_nodes, drain->vms,
-			       drain->vms_n, places);
-	for (size_t i = 0; i < drain->vms_n; i++) {
+		n = place_evacuees(core->state, &core->loads, core->standing.ready_nodes,
+				   drain->vms, drain->vms_n, places, &yielding);
+	drain->busy += drain->vms_n - n;
+	for (size_t i = 0; i < yielding.n; i++)
+		ask_to_yield(core, drain, &yielding.vms[i], update);
+	free(yielding.vms);
+	for (size_t i = 0; i < n; i++) {
 		const Wire__Vm *vm = state_vm(core->state, places[i].vm);
 		struct evacuee *evacuee = evacuee_of(core, drain, vm->id);
 
@@ -462,7 +491,8 @@ static void send_all(struct core *core, struct drain *drain, struct update *upda
 			continue;
 		}
 		drain->busy++;
-		if (!evacuee->awaited && !(drain->partner_awaited && *vm->together))
+		if (!places[i].waits && !evacuee->awaited &&
+		    !(drain->partner_awaited && *vm->together))
 			drain_evict_vm(core, drain, vm, places[i].node, update);
 		else if (!evacuee->planned)
 			evacuee->planned = places[i].node;
@@ -488,7 +518,7 @@ static bool drain_has_sent(const struct core *core, const struct drain *drain, c
 	const Wire__Operation *op = state_operation(core->state, node->drain->op);
 
 	if (node->drain->shutdown || node->state != WIRE__NODE__STATE__UP ||
-	    state_cluster(core->state)->halt || vm->unmanaged || vm->parked ||
+	    state_cluster(core->state)->halt || vm->unmanaged || vm->parked || vm->yielded ||
 	    vm->wanted == WIRE__VM__WANTED__STOPPED)
 		return false;
 	/* A new leader has only the record. */
@@ -698,4 +728,5 @@ void leader_drains(struct core *core, struct update *update)
 void leader_evacuees_forget(struct leader *leader)
 {
 	idmap_free(&leader->evacuees, evacuee_free);
+	idmap_free(&leader->yielders, free);
 }

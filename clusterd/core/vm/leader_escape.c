@@ -69,7 +69,7 @@ void leader_send_away(struct core *core, const Wire__Node *node, leader_targets_
 	if (!n)
 		return;
 	places = mem_new_array(struct placement_request, n);
-	place_evacuees(core->state, &core->loads, core->standing.ready_nodes, vms, n, places);
+	place_evacuees(core->state, &core->loads, core->standing.ready_nodes, vms, n, places, NULL);
 	for (size_t i = 0; i < n; i++)
 		if (places[i].node)
 			propose_escape(core, &places[i], targets, cause, update);

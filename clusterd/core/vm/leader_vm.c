@@ -16,8 +16,10 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/state/record_messages.h"
 #include "clusterd/core/vm/cpu_compat.h"
+#include "clusterd/core/vm/yield.h"
 #include "messages/cluster.h"
 #include "messages/vm.h"
+#include "messages/yield.h"
 
 /* Placing many takes long, and each frame that is delivered would make it happen again. */
 enum { PLACE_FEW = 16, PLACE_PAUSE_MS = 200, NO_PLACE_AGAIN_MS = 60000 };
@@ -208,6 +210,28 @@ static bool is_held_by_site(struct core *core, const Wire__Vm *vm)
 	return vm->site && site_holds(core->state, vm, leader_view(core).said);
 }
 
+/* With that on record, VMs of a lower priority no longer wait for this one. */
+static void say_held(struct core *core, const Wire__Vm *vm, const char *why, struct update *update)
+{
+	if (!detail_is_recorded(core, vm, why) || !vm->begun_ms)
+		leader_step(core, vm, vm->phase, 0, why, false, update);
+}
+
+static char *why_yielded_waits(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	return vm->yielded ? leader_yield_hold(core, vm, watch_vm(core, vm)->since_ms, update)
+			   : NULL;
+}
+
+static bool is_held_by_yielding(struct core *core, const Wire__Vm *vm, struct update *update)
+{
+	_cleanup_(freep) char *why = why_yielded_waits(core, vm, update);
+
+	if (why)
+		say_held(core, vm, why, update);
+	return why;
+}
+
 static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	struct watched_vm *watched;
@@ -220,7 +244,7 @@ static bool wants_start(struct core *core, const Wire__Vm *vm, struct update *up
 	}
 	watched = watch_vm(core, vm);
 	if (!looked_for(core, vm, update) || is_held_by_site(core, vm) ||
-	    awaits_partner(core->state, vm))
+	    awaits_partner(core->state, vm) || is_held_by_yielding(core, vm, update))
 		return false;
 	if (tries_are_used_up(core, vm)) {
 		leader_step(core, vm, WIRE__VM__PHASE__FAILED, 0,
@@ -354,6 +378,14 @@ static void say_no_place(struct core *core, const Wire__Vm *vm, const char *why,
 	watched->no_place_ms = watched->proposed_ms;
 }
 
+static void await_room(struct core *core, const Wire__Vm *vm, uint32_t node, struct update *update)
+{
+	_cleanup_(freep) char *why = mem_printf(MSG_YIELD_AWAITED, node_name(core->state, node));
+
+	watch_vm(core, vm)->freed = node;
+	say_held(core, vm, why, update);
+}
+
 /* True: it is to start there, now or as soon as other starts are over. */
 static bool start_placed(struct core *core, struct start_queue *turns,
 			 const struct placement_request *place, struct update *update)
@@ -367,6 +399,10 @@ static bool start_placed(struct core *core, struct start_queue *turns,
 	if (!place->node) {
 		say_no_place(core, vm, place->why, update);
 		return false;
+	}
+	if (place->waits) {
+		await_room(core, vm, place->node, update);
+		return true;
 	}
 	if (start_queue_full(turns, vm, place->node))
 		return true;
@@ -424,9 +460,14 @@ static void place_starts(struct core *core, struct starts *starts, struct update
 		leader_learn_turns(core, &turns, update);
 	if (starts->n && keep_those_due(core, &turns, starts)) {
 		_cleanup_(freep) bool *overdue = find_overdue(core, starts, update);
+		struct place_yielding yielding = { 0 };
 
 		place_vms(core->state, &core->loads, core->standing.ready_nodes, starts->vms,
-			  starts->n, starts->avoided, starts->stays, overdue, places);
+			  starts->n, starts->avoided, starts->stays, overdue, places, &yielding);
+		for (size_t i = 0; i < yielding.n; i++)
+			leader_yield_stop(core, state_vm(core->state, yielding.vms[i].vm),
+					  yielding.vms[i].for_vm, update);
+		free(yielding.vms);
 	} else {
 		starts->n = 0;
 	}
@@ -467,6 +508,40 @@ static void place_if_due(struct core *core, struct starts *starts, struct update
 	}
 }
 
+/* The most important VM to which others have given way, and whose start has failed; or NULL. */
+static const Wire__Vm *find_retrier(struct core *core, const uint64_t *ids, size_t count,
+				    struct update *update)
+{
+	const Wire__Vm *found = NULL;
+
+	for (size_t i = 0; i < count; i++) {
+		const Wire__Vm *vm = state_vm(core->state, ids[i]);
+		const Wire__Vm *other =
+			vm && vm->yielded ? state_vm(core->state, vm->yielded->vm) : NULL;
+		_cleanup_(freep) char *why = NULL;
+
+		if (!other || !other->tries || other->phase != WIRE__VM__PHASE__OFF ||
+		    (found && node_usage_priority(found) >= node_usage_priority(other)))
+			continue;
+		why = why_yielded_waits(core, vm, update);
+		found = why ? other : found;
+	}
+	return found;
+}
+
+/* Such a VM would take the room during a pause of the other one, and lose it at the next try. */
+static bool leaves_room_to(struct core *core, const Wire__Vm *vm, const Wire__Vm *retrier,
+			   struct update *update)
+{
+	_cleanup_(freep) char *why = NULL;
+
+	if (!retrier || !vm->yields || node_usage_priority(vm) >= node_usage_priority(retrier))
+		return false;
+	why = mem_printf(MSG_YIELD_AWAITS_RETRY, retrier->name);
+	say_held(core, vm, why, update);
+	return true;
+}
+
 static void start_vms(struct core *core, const uint64_t *ids, size_t count, struct update *update)
 {
 	struct starts starts = {
@@ -474,15 +549,19 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		.avoided = mem_new_array(uint64_t, count),
 		.stays = mem_new_array(uint32_t, count),
 	};
+	const Wire__Vm *retrier = find_retrier(core, ids, count, update);
 
 	for (size_t i = 0; i < count; i++) {
 		const Wire__Vm *vm = state_vm(core->state, ids[i]);
 
-		if (!vm || !wants_start(core, vm, update))
+		if (!vm || !wants_start(core, vm, update) ||
+		    leaves_room_to(core, vm, retrier, update))
 			continue;
 		starts.vms[starts.n] = vm;
 		starts.avoided[starts.n] = nodes_to_avoid(core, vm);
-		starts.stays[starts.n++] = leader_drain_target(core, vm) ?: stay_on(core, vm);
+		starts.stays[starts.n++] = watch_vm(core, vm)->freed
+						   ?: leader_drain_target(core, vm)
+						   ?: stay_on(core, vm);
 	}
 	if (!core_awaits_members(core))
 		place_if_due(core, &starts, update);
@@ -538,7 +617,8 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	uint32_t node;
 
 	if (vm->n_maybe || state_cluster(core->state)->halt || !looked_for(core, vm, update) ||
-	    is_held_by_site(core, vm) || core_awaits_members(core))
+	    is_held_by_site(core, vm) || core_awaits_members(core) ||
+	    is_held_by_yielding(core, vm, update))
 		return;
 	for (size_t i = 0; i < 2; i++) {
 		if (!first[i] || (vm->tried_nodes & vm_phase_bit(first[i])))
@@ -573,6 +653,8 @@ static void reconcile_vm(struct core *core, const Wire__Vm *vm, struct update *u
 
 	if (is_restored(vm))
 		restore_vm(core, vm, update);
+	if (yield_is_stopping(vm))
+		leader_yield_insist(core, vm, watch_vm(core, vm)->since_ms, update);
 	if (vm->unmanaged || vm->phase != WIRE__VM__PHASE__RUN)
 		return;
 	watched = watch_vm(core, vm);

@@ -38,6 +38,8 @@ uint64_t vm_revision(const Wire__Vm *vm)
 	digest = revision_add_nodes(digest, vm->preferred_owners, vm->n_preferred_owners);
 	for (size_t i = 0; i < vm->n_after; i++)
 		digest = digest_add_u64(digest, vm->after[i]);
+	if (vm->yields)
+		digest = digest_add(digest, "yield", strlen("yield"));
 	return digest_finish(digest) ?: 1;
 }
 

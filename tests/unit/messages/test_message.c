@@ -47,6 +47,7 @@
 #include "messages/vm.h"
 #include "messages/volume.h"
 #include "messages/way_on.h"
+#include "messages/yield.h"
 #include "messages/witness.h"
 #include "tests/unit/unit.h"
 

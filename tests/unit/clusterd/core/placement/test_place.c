@@ -340,10 +340,10 @@ static void test_drained(void)
 	put_node(state, 2);
 	put_vm(state, 10, 2, 9999, 512);
 	leaver.vm = put_vm(state, 11, 1, 5000, 1024);
-	place_evacuees(state, NULL, 3, &leaver, 1, &place);
+	place_evacuees(state, NULL, 3, &leaver, 1, &place, NULL);
 	CU_ASSERT_EQUAL(place.node, 2);
 	leaver.method = WIRE__VM__DRAIN__STOP;
-	place_evacuees(state, NULL, 3, &leaver, 1, &place);
+	place_evacuees(state, NULL, 3, &leaver, 1, &place, NULL);
 	CU_ASSERT_EQUAL(place.node, 0);
 	CU_ASSERT_PTR_NOT_NULL(
 		strstr(said_words(place.why), "n2 has 3584 MiB free of the 5000 MiB"));
@@ -565,9 +565,9 @@ static void check_place(const struct state *state, const struct loads *loads, ui
 	const Wire__Vm *new = state_vm(state, 20);
 	struct placement_request place;
 
-	place_vms(state, loads, 7, &new, 1, NULL, NULL, NULL, &place);
+	place_vms(state, loads, 7, &new, 1, NULL, NULL, NULL, &place, NULL);
 	CU_ASSERT_EQUAL(place.node, starts);
-	place_evacuees(state, loads, 7, &leaver, 1, &place);
+	place_evacuees(state, loads, 7, &leaver, 1, &place, NULL);
 	CU_ASSERT_EQUAL(place.node, moves);
 }
 
@@ -625,10 +625,10 @@ static void test_spread(void)
 	for (size_t i = 0; i < ARRAY_SIZE(mib); i++)
 		vms[i] = state_vm(state, 10 + i);
 	/* The largest is first, and the smallest would be with the other busy one. */
-	place_vms(state, NULL, 3, vms, 3, NULL, NULL, NULL, places);
+	place_vms(state, NULL, 3, vms, 3, NULL, NULL, NULL, places, NULL);
 	CU_ASSERT_EQUAL(places[1].node, 2);
 	CU_ASSERT_EQUAL(places[2].node, 2);
-	place_vms(state, &loads, 3, vms, 3, NULL, NULL, NULL, places);
+	place_vms(state, &loads, 3, vms, 3, NULL, NULL, NULL, places, NULL);
 	CU_ASSERT_EQUAL(places[1].vm, 10);
 	CU_ASSERT_EQUAL(places[1].node, 2);
 	CU_ASSERT_EQUAL(places[2].vm, 12);
@@ -654,7 +654,7 @@ static void test_not_all_to_one(void)
 		put_vm(state, 10 + i, 0, 100, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(vms); i++)
 		vms[i] = state_vm(state, 10 + i);
-	place_vms(state, &loads, 3, vms, ARRAY_SIZE(vms), NULL, NULL, NULL, places);
+	place_vms(state, &loads, 3, vms, ARRAY_SIZE(vms), NULL, NULL, NULL, places, NULL);
 	for (size_t i = 0; i < ARRAY_SIZE(vms); i++)
 		there += places[i].node == 2;
 	CU_ASSERT_EQUAL(places[0].node, 2);
@@ -759,16 +759,16 @@ static void test_why(void)
 	put_node(state, 2);
 	put_vm(state, 10, 2, 3000, 3000);
 	leaver.vm = put_vm(state, 11, 1, 2000, 2000);
-	place_evacuees(state, NULL, 3, &leaver, 1, &place);
+	place_evacuees(state, NULL, 3, &leaver, 1, &place, NULL);
 	CU_ASSERT_STRING_EQUAL(said_words(place.why),
 			       "no node can take vm11: n1 is where it comes from; "
 			       "n2 has 1096 MiB free of the 2000 MiB it needs");
 	/* A start that has failed there is tried again, but for the last time. */
 	new = put_vm(state, 12, 0, 1500, 0);
-	place_vms(state, NULL, 3, &new, 1, shuns, NULL, NULL, &place);
+	place_vms(state, NULL, 3, &new, 1, shuns, NULL, NULL, &place, NULL);
 	CU_ASSERT_EQUAL(place.node, 1);
 	set(state, SET_RESTART_TRIES_TOTAL, "1");
-	place_vms(state, NULL, 3, &new, 1, shuns, NULL, NULL, &place);
+	place_vms(state, NULL, 3, &new, 1, shuns, NULL, NULL, &place, NULL);
 	CU_ASSERT_STRING_EQUAL(said_words(place.why),
 			       "no node can take vm12: n1 was tried already; "
 			       "n2 has 1096 MiB free of the 1500 MiB it needs");
