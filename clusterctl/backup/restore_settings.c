@@ -73,6 +73,7 @@ static const struct setting_default {
 	{ "template", "no", "is_template" },
 	{ "priority", "medium", "priority" },
 	{ "drain", "live", "drain" },
+	{ "yield", "no", "yields" },
 	{ "ha", "yes", "no_ha" },
 	{ "balance", "yes", "no_balance" },
 	{ "protect_network", "yes", "no_protect_network" },

@@ -248,9 +248,8 @@ static const struct phrase {
 	  "VMs with the same together=WORD share a node; VMs with the same apart=WORD never do." },
 	{ "anti-affinity", "vm set NAME apart=WORD", false,
 	  "VMs with the same WORD never share a node." },
-	{ "resource-pool", "vm set NAME priority=low", false,
-	  "There are no resource pools; the priority decides which VMs give way when capacity is "
-	  "short." },
+	{ "resource-pool", "vm set NAME priority=low yield=yes", false,
+	  "There are no resource pools; such a VM gives way when capacity is short." },
 	{ "alarm", "status", false,
 	  "It shows what is wrong, and uses the exit codes of a monitoring plugin." },
 	{ "alarms", "status", false,

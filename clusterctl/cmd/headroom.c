@@ -61,8 +61,13 @@ static json_t *plans_of(const struct cluster_model *snapshot)
 /* VMs that should have a place, and have none. */
 static size_t count_without_room(const json_t *plan)
 {
-	return json_array_size(json_object_get(plan, "unplaced")) -
-	       json_array_size(json_object_get(plan, "tied"));
+	const json_t *item;
+	size_t i, n = 0;
+
+	json_array_foreach(json_object_get(plan, "unplaced"), i, item)
+		n += !field_true(item, "yields") &&
+		     !field_lists(json_object_get(plan, "tied"), field_text(item, "vm"));
+	return n;
 }
 
 static void show_plans(struct ctl *ctl, const json_t *plans)
@@ -76,13 +81,19 @@ static void show_plans(struct ctl *ctl, const json_t *plans)
 		json_array_foreach(json_object_get(plan, "moves"), k, item) {
 			table_cell(table, field_text(plan, "node"));
 			table_cell(table, field_text(item, "vm"));
-			table_cell(table, field_text(item, "to"));
+			if (field_is(item, "reason", "gives-way"))
+				table_cellf(table, "none: it gives way to %s on %s",
+					    field_text(item, "for"), field_text(item, "from"));
+			else
+				table_cell(table, field_text(item, "to"));
 		}
 		json_array_foreach(json_object_get(plan, "unplaced"), k, item) {
 			table_cell(table, field_text(plan, "node"));
 			table_cell(table, field_text(item, "vm"));
 			if (field_lists(json_object_get(plan, "tied"), field_text(item, "vm")))
 				table_cell(table, "none: not allowed on any other node");
+			else if (field_true(item, "yields"))
+				table_cell(table, "none: it waits for room (yield=yes)");
 			else
 				table_cell_toned(table, TABLE_BAD, "cannot be placed");
 		}

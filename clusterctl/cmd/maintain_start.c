@@ -128,6 +128,11 @@ static void warn_of_stayers(struct cluster_model *model, const char *node, const
 				json_array_append_new(warnings, json_sprintf("VM %s cannot leave "
 					"%s, so the maintenance will stop there: %s",
 					field_text(vm, "name"), node, field_text(item, "why")));
+	json_array_foreach(json_object_get(stayers, "moves"), i, item)
+		if (field_is(item, "how", "save"))
+			json_array_append_new(warnings, json_sprintf("VM %s gives way to the "
+				"drain of %s, and stays saved until the maintenance is over",
+				field_text(item, "vm"), node));
 	json_array_extend(warnings, json_object_get(stayers, "split"));
 }
 

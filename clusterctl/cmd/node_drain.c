@@ -33,6 +33,10 @@ static void say_blockers(struct ctl *ctl, const char *name, bool shutdown)
 				   "managed=no): %s"
 				 : "%s has to stay on %s: %s",
 			field_text(item, "vm"), name, field_text(item, "why"));
+	json_array_foreach(json_object_get(json, "moves"), i, item)
+		if (field_is(item, "how", "save"))
+			ctl_say("%s has yield=yes, and will be saved until there is room for it",
+				field_text(item, "vm"));
 	json_array_foreach(json_object_get(json, "left"), i, item)
 		ctl_say("%s stays on %s because it has drain=leave", json_string_value(item), name);
 	json_array_foreach(json_object_get(json, "split"), i, item)

@@ -27,6 +27,8 @@ static void say_move(const json_t *move)
 
 	if (field_is(move, "how", "live"))
 		ctl_say("%s would migrate to %s.", vm, to);
+	else if (field_is(move, "how", "save"))
+		ctl_say_as(SEVERITY_OUTAGE, "%s would be saved until there is room for it.", vm);
 	else if (field_is(move, "how", "quick"))
 		ctl_say_as(SEVERITY_OUTAGE, "%s would be saved, and restored on %s.", vm, to);
 	else

@@ -115,6 +115,8 @@ static char *move_reason_text(const json_t *move)
 		{ "healthy", "that node is the least full of those that are not degraded" },
 		{ "snug", "packed tightly, so that more VMs fit" },
 		{ "makes-room", "frees capacity for " },
+		{ "gives-way", "it gives way (yield=yes) to " },
+		{ "freed", "VMs with yield=yes give way there" },
 		{ "evens", "balances the nodes" },
 		{ "clears-way", "makes way for other migrating VMs" },
 		{ "relieves", "its node has been too busy" },
@@ -122,6 +124,8 @@ static char *move_reason_text(const json_t *move)
 		{ "empties", "its node is being emptied" },
 	};
 
+	if (field_is(move, "reason", "gives-way") && !*field_text(move, "for"))
+		return mem_strdup("no node takes it, so it waits for room (yield=yes)");
 	for (size_t i = 0; i < ARRAY_SIZE(reasons); i++)
 		if (field_is(move, "reason", reasons[i].word))
 			return mem_printf("%s%s", reasons[i].text, field_text(move, "for"));
@@ -175,7 +179,8 @@ static void show_unplaced(const struct printer *printer)
 	size_t i;
 
 	json_array_foreach(unplaced, i, item) {
-		table_cell_toned(table, TABLE_BAD, field_text(item, "vm"));
+		table_cell_toned(table, field_true(item, "yields") ? TABLE_PLAIN : TABLE_BAD,
+				 field_text(item, "vm"));
 		table_cell(table, field_text(item, "why"));
 	}
 	if (i)
@@ -220,7 +225,8 @@ static void plan_print_advice(const struct printer *printer)
 	enum placement_room room = printer->snapshot->room;
 	size_t n = printer->planning->plan.unplaced_n;
 
-	if (n > ADVISED_MAX || printer->planning->no_failover)
+	if (n > ADVISED_MAX || printer->planning->no_failover ||
+	    !plan_query_missed(printer->planning))
 		n = 0;
 	if (is_about_losses(printer->planning))
 		kind = PLANNING_RESTART;
@@ -251,6 +257,7 @@ static void show_summary(const struct printer *printer)
 		{ "has to stay", "have to stay" },
 		{ "cannot leave, and is stopped unless it has managed=no",
 		  "cannot leave, and are stopped unless they have managed=no" },
+		{ "is saved", "are saved" },
 	};
 	const struct plan *plan = &printer->planning->plan;
 	bool stays = printer->planning->kind == PLANNING_DRAIN;
@@ -258,7 +265,8 @@ static void show_summary(const struct printer *printer)
 	const char *before = "";
 
 	for (size_t i = 0; i < plan->steps_n; i++)
-		n[plan->steps[i].kind]++;
+		n[stays && plan->steps[i].reason == PLAN_GIVES_WAY && !plan->steps[i].to
+			  ? ARRAY_SIZE(verbs) - 1 : plan->steps[i].kind]++;
 	n[PLAN_STOP + (printer->planning->shutdown ? 3 : stays ? 2 : 1)] = plan->unplaced_n;
 	for (size_t i = 0; i < ARRAY_SIZE(n); i++) {
 		if (!n[i])
@@ -427,7 +435,10 @@ static void say_outages(const json_t *plan)
 	size_t i;
 
 	json_array_foreach(json_object_get(plan, "moves"), i, move)
-		if (field_is(move, "how", "quick") || field_is(move, "how", "stop"))
+		if (field_is(move, "how", "save"))
+			ctl_say_as(SEVERITY_OUTAGE, "%s would be saved until there is room for it.",
+				   field_text(move, "vm"));
+		else if (field_is(move, "how", "quick") || field_is(move, "how", "stop"))
 			ctl_say_as(SEVERITY_OUTAGE, "%s would be %s for its move to %s.",
 				   field_text(move, "vm"),
 				   field_is(move, "how", "stop") ? "shut down" : "paused",
@@ -455,7 +466,7 @@ int plan_query_answer(struct ctl *ctl, struct plan_query *question, const char *
 		cluster_model_for_drain(snapshot, question->nodes, question->shutdown);
 	plan_query_run(snapshot, question);
 	json = plan_query_json(snapshot, question);
-	good = !question->plan.unplaced_n && !question->cover.cases_open &&
+	good = !plan_query_missed(question) && !question->cover.cases_open &&
 	       !question->no_failover && !*field_text(json, "failover_waits");
 	if (ctl->json) {
 		plan_query_add_peak(snapshot, question, json);

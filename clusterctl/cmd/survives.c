@@ -165,6 +165,18 @@ static void add_whole_remedy(struct table *table, const json_t *row)
 			   worsens);
 }
 
+static void add_yielders(struct table *table, const json_t *row)
+{
+	const json_t *list = json_object_get(row, "yielders");
+	json_int_t more = field_number(row, "yielding") - (json_int_t)json_array_size(list);
+	_cleanup_(freep) char *names = show_texts(list);
+	_cleanup_(freep) char *rest = mem_printf(" and %" JSON_INTEGER_FORMAT " more", more);
+
+	if (json_array_size(list))
+		show_linef(table, field_text(row, "failure"),
+			   "%s%s: shut down to give way (yield=yes)", names, more ? rest : "");
+}
+
 /* is_single: all VMs follow one by one. */
 static void add_reasons(struct table *table, const json_t *row, bool is_single)
 {
@@ -175,6 +187,7 @@ static void add_reasons(struct table *table, const json_t *row, bool is_single)
 
 	if (is_single || !field_is(row, "kind", "fence"))
 		show_line(table, failure, note);
+	add_yielders(table, row);
 	if (is_single)
 		return;
 	json_array_foreach(json_object_get(row, "reasons"), i, reason) {

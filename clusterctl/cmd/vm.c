@@ -261,6 +261,7 @@ static void lines_of_settings(struct table *table, const json_t *vm, const json_
 	show_line(table, "managed", field_true(vm, "unmanaged") ? "no" : "yes");
 	show_line(table, "template", field_true(vm, "is_template") ? "yes" : "");
 	show_line(table, "ha", field_true(vm, "no_ha") ? "no" : "yes");
+	show_line(table, "yield", field_true(vm, "yields") ? "yes" : "");
 	show_line(table, "balance", field_true(vm, "no_balance") ? "no" : "yes");
 	show_line(table, "protect_network", field_true(vm, "no_protect_network") ? "no" : "");
 	line_of_percent(table, vm, "max_cpu_wait");
@@ -387,6 +388,9 @@ static void lines_of_outage(struct table *table, const json_t *vm)
 	if (json_is_object(outage))
 		show_linef(table, "outage", "%s if its node %s", times,
 			   field_is(outage, "failure", "power") ? "loses power" : "fails");
+	if (*field_text(outage, "yielders"))
+		show_linef(table, "gets room", "by the shutdown of %s (yield=yes)",
+			   field_text(outage, "yielders"));
 	if (field_number(vm, "back_s"))
 		show_linef(table, "back", "%" JSON_INTEGER_FORMAT " s%s%s",
 			   field_number(vm, "back_s"), *warning ? ": " : "", warning);

@@ -141,6 +141,10 @@ void cluster_model_for_drain(struct cluster_model *snapshot, uint64_t nodes, boo
 			vms[i].moves = vms[i].starts;
 		if (vms[i].moves & ~guest->avoided & ~vms[i].on)
 			vms[i].moves &= ~guest->avoided;
+		vms[i].yields &= guest->may_save;
+		/* A VM that gives way on another node migrates only live. */
+		if (vms[i].yields && !(vms[i].on & nodes) && snapshot->drains[i] != SNAPSHOT_LIVE)
+			vms[i].moves = 0;
 		restarts = snapshot->drains[i] == SNAPSHOT_STOP && (vms[i].on & nodes);
 		memcpy(vms[i].takes, restarts ? guest->next : guest->now,
 		       PLAN_HARD * sizeof(*vms[i].takes));

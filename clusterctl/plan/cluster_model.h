@@ -45,6 +45,7 @@ struct cluster_model {
 		int64_t next[PLAN_RESOURCES];	/* … and from then on */
 		uint64_t queued_to, migrates_to, avoided;
 		bool may_stop;			/* for a shutdown of its node */
+		bool may_save;			/* to give way in a drain */
 	} *guests;
 	bool *stays;				/* the same: balance=no */
 	/* MiB/s from one node to the other; 0: not known. */

@@ -423,6 +423,9 @@ static uint64_t read_on(struct reader *r, const json_t *vm)
 	return nodes_in(r, vm, "also") | (name ? plan_bit(reader_node_id(r, "node", name)) : 0);
 }
 
+/* A VM that has given way returns behind all others. */
+enum { PRIORITY_OF_YIELDED = -1000 };
+
 /* before: the id of the VM before. */
 static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t before,
 		    struct plan_vm *ret)
@@ -433,6 +436,7 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 		"owners",    "preferred", "cpu_mask", "needs",	  "barred",   "barred_moves",
 		"movable",   "drain",	  "used_mib", "balance",  "unknown",  "stranded",
 		"running",   "queued_to", "avoided", "may_stop", "cpu_deviation", "migrates_to",
+		"yield",     "may_save",  "yielded",
 		NULL,
 	};
 	struct json_strict *s = &r->strict;
@@ -444,6 +448,10 @@ static void read_vm(struct reader *r, const json_t *vm, size_t i, uint64_t befor
 	ret->on = read_on(r, vm);
 	read_takes(r, vm, ret->takes);
 	read_guest(r, vm, ret->takes, &r->to->guests[i]);
+	ret->yields = json_strict_true(s, vm, "yield", false);
+	ret->is_meek = json_strict_true(s, vm, "yielded", false);
+	ret->priority = ret->is_meek ? PRIORITY_OF_YIELDED : ret->priority;
+	r->to->guests[i].may_save = json_strict_true(s, vm, "may_save", true);
 	read_preferred(r, vm, ret->preferred);
 	learn_group(r, vm, i);
 	check_barred(r, vm, "barred");

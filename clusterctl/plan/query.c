@@ -52,10 +52,12 @@ static void start_new(struct plan_query *planning)
 {
 	uint32_t *vms = mem_new_array(uint32_t, planning->assignment->of->vms_n);
 	struct placement_place restart = { .vms = vms,
-					   .vms_n = vms_of(planning->assignment, 0, vms) };
+					   .vms_n = vms_of(planning->assignment, 0, vms),
+					   .yields = true };
 
 	placement_place_plan(planning->assignment, &restart, &planning->plan);
-	planning->new_n = planning->plan.steps_n;
+	planning->new_n = planning->plan.steps_n - planning->assignment->leavers_n;
+	assignment_forget_leavers(planning->assignment);
 	planning->plan.steps_n = 0;
 	free(vms);
 }
@@ -97,6 +99,7 @@ static void run_restart(const struct cluster_model *snapshot, struct plan_query 
 		.vms = vms,
 		.move = planning->kind == PLANNING_DRAIN,
 		.room = snapshot->room,
+		.yields = true,
 	};
 	uint64_t nodes = planning->nodes;
 
@@ -134,7 +137,8 @@ static bool may_lose_all(const struct cluster_model *snapshot, struct plan_query
 		.cases = 1, .cases_open = 1, .proven = true, .nodes = taking
 	};
 	for (uint32_t v = 0; v < snapshot->cluster.vms_n; v++)
-		if (assignment->on[v] && !(assignment->on[v] & ~taking) && cover->vms_n++ == 0)
+		if (assignment->on[v] && !(assignment->on[v] & ~taking) &&
+		    !snapshot->cluster.vms[v].yields && cover->vms_n++ == 0)
 			cover->vm = v;
 	return cover->vms_n;
 }
@@ -199,6 +203,16 @@ void plan_query_run(const struct cluster_model *snapshot, struct plan_query *pla
 	}
 	planning->time_us = now_us() - begun;
 	learn_cost(planning);
+}
+
+size_t plan_query_missed(const struct plan_query *planning)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < planning->plan.unplaced_n; i++)
+		n += planning->kind == PLANNING_DRAIN ||
+		     !planning->assignment->of->vms[planning->plan.unplaced[i]].yields;
+	return n;
 }
 
 void plan_query_done(struct plan_query *planning)
@@ -286,7 +300,8 @@ static json_t *step_of(const struct cluster_model *snapshot, const struct plan_s
 				 plan_kind_text(step->kind), "reason",
 				 plan_reason_text(step->reason));
 
-	if (step->reason == PLAN_MAKES_ROOM)
+	if (step->reason == PLAN_MAKES_ROOM ||
+	    (step->reason == PLAN_GIVES_WAY && step->for_vm != step->vm))
 		json_object_set_new(json, "for", json_string(snapshot->vm_names[step->for_vm]));
 	return json;
 }
@@ -325,6 +340,9 @@ static json_t *moves_of(const struct cluster_model *snapshot, const struct plan_
 			json_object_set_new(json, "how", json_string(how));
 			json_object_set_new(json, "about_ms", json_integer((json_int_t)ms));
 		}
+		if (planning->kind == PLANNING_DRAIN && step->kind == PLAN_STOP &&
+		    step->reason == PLAN_GIVES_WAY)
+			json_object_set_new(json, "how", json_string("save"));
 		json_array_append_new(moves, json);
 	}
 	return moves;
@@ -343,6 +361,8 @@ static void add_pace(const struct cluster_model *snapshot, const struct plan_que
 		if (step->kind == PLAN_MOVE)
 			move_time_add(&pace, step->from, step->to,
 				      takes_ms(snapshot, planning, step), from < to ? from : to);
+		/* The time of a save is not known. */
+		pace.partly |= step->kind == PLAN_STOP && step->reason == PLAN_GIVES_WAY;
 	}
 	json_object_set_new(json, "about_ms", json_integer((json_int_t)move_time_all(&pace)));
 	json_object_set_new(json, "partly", json_boolean(pace.partly));
@@ -377,6 +397,8 @@ static json_t *unplaced_of(const struct cluster_model *snapshot, const struct pl
 		json_array_append_new(unplaced,
 				      json_pack("{s:s, s:s}", "vm", snapshot->vm_names[vm], "why",
 						buf_str(&why)));
+		if (snapshot->cluster.vms[vm].yields)
+			json_object_set_new(json_array_get(unplaced, i), "yields", json_true());
 		buf_free(&why);
 	}
 	return unplaced;

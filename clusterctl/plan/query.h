@@ -38,6 +38,8 @@ struct plan_query {
 };
 
 void plan_query_run(const struct cluster_model *snapshot, struct plan_query *planning);
+/* The VMs without a place, except those that yield and may wait for one. */
+size_t plan_query_missed(const struct plan_query *planning);
 void plan_query_done(struct plan_query *planning);
 
 /*

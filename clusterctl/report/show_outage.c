@@ -19,8 +19,9 @@ char *show_span(json_int_t ms, bool is_partial)
 
 char *show_outage(const json_t *outage)
 {
-	static const char *const parts[] = { "notice", "proof", "after", "turn", "start", "boot" };
-	static const char *const words[] = { "detection",    "fencing", "after=",
+	static const char *const parts[] = { "notice", "proof", "after", "yield",
+					     "turn",   "start", "boot" };
+	static const char *const words[] = { "detection",    "fencing", "after=", "yielding VMs",
 					     "other starts", "start",	"boot" };
 	const json_t *unknown = json_object_get(outage, "unknown");
 	_cleanup_(freep) char *total =

@@ -19,7 +19,7 @@ static const struct spec_setting {
 	{ NULL, "cpu" },        { NULL, "os" },        { NULL, "tags" },
 	{ NULL, "notes" },      { NULL, "priority" },  { NULL, "ha" },
 	{ NULL, "managed" },    { NULL, "template" },  { NULL, "balance" },
-	{ NULL, "drain" },      { NULL, "on_guest_shutdown" },
+	{ NULL, "yield" },      { NULL, "drain" },     { NULL, "on_guest_shutdown" },
 	{ NULL, "stop_timeout_s", "stop_timeout" },
 	{ "rules", "apart" },   { "rules", "spread" }, { "rules", "together" },
 	{ "rules", "near" },    { "rules", "owners" }, { "rules", "prefer" },
@@ -94,13 +94,14 @@ json_t *spec_settings_read(const json_t *record, const json_t *nodes, const json
 	json_int_t timeout_s = field_number(record, "stop_timeout_s");
 
 	return json_pack(
-		"{s:s,s:s,s:s,s:o,s:s,s:s,s:b,s:b,s:b,s:b,s:s,s:s,s:o,s:o,s:o}",
+		"{s:s,s:s,s:s,s:o,s:s,s:s,s:b,s:b,s:b,s:b,s:b,s:s,s:s,s:o,s:o,s:o}",
 		"power", text_or(record, "wanted", "running"),
 		"cpu", text_or(record, "cpu", "cluster"),
 		"os", field_true(record, "is_windows") ? "windows" : "other",
 		"tags", list_of(record, "tags"),
 		"notes", field_text(record, "notes"),
 		"priority", text_or(record, "priority", "medium"),
+		"yield", field_true(record, "yields"),
 		"ha", !field_true(record, "no_ha"),
 		"managed", !field_true(record, "unmanaged"),
 		"template", field_true(record, "is_template"),

@@ -20,6 +20,7 @@
 #include "clusterd/core/vm/host_resources.h"
 #include "clusterd/core/vm/migration_network.h"
 #include "clusterd/core/vm/migration_queue.h"
+#include "clusterd/core/vm/yield.h"
 #include "messages/cluster.h"
 
 static void set_number(json_t *object, const char *key, int64_t number)
@@ -282,6 +283,18 @@ static void set_load(json_t *json, const struct view_source *source, const Wire_
 				    json_string(derived_name(source->state, vm->to)));
 }
 
+static void set_yielding(json_t *json, const struct state *state, const Wire__Vm *vm)
+{
+	_cleanup_(freep) bool *yields = vm->yields ? yield_find(state, NULL) : NULL;
+
+	if (yields && yields[state_lower(state, WIRE__TABLE__TABLE_VM, vm->id)])
+		json_object_set_new(json, "yield", json_true());
+	if (yields && !yield_can_save(state, vm))
+		json_object_set_new(json, "may_save", json_false());
+	if (vm->yielded)
+		json_object_set_new(json, "yielded", json_true());
+}
+
 json_t *planner_export_of_vm(const struct view_source *source, const void *record)
 {
 	const Wire__Vm *vm = record;
@@ -317,6 +330,7 @@ json_t *planner_export_of_vm(const struct view_source *source, const void *recor
 		if (*words)
 			json_object_set_new(json, affinity_keys[key], json_string(words));
 	}
+	set_yielding(json, state, vm);
 	set_devices(json, vm);
 	set_ports(json, vm);
 	if (vm->no_ha && *vm->together)

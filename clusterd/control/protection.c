@@ -30,6 +30,7 @@
 #include "messages/survive.h"
 #include "messages/vm.h"
 #include "messages/witness.h"
+#include "messages/yield.h"
 
 /* The VM is not meant to fail over. */
 static const char *why_exempt(const Wire__Vm *vm)
@@ -548,6 +549,8 @@ static bool keeps_its_place(const struct view_source *source, const Wire__Vm *vm
 	cause = outlook_of(source->outlook, vm->id);
 	if (cause && cause->nodes)
 		snprintf(ret_why, size, MSG_PROTECT_NO_PLACE_RULE, cause->nodes);
+	else if (cause && cause->lacking && cause->yields)
+		snprintf(ret_why, size, MSG_YIELD_UNPROTECTED, cause->lacking);
 	else if (cause && cause->lacking && state_setting_number(state, SET_PLACEMENT_LOSSES) &&
 		 strcmp(state_setting(state, SET_PLACEMENT_ADMISSION), "off") != 0)
 		snprintf(ret_why, size, MSG_PROTECT_NO_PLACE_ROOM, cause->lacking);

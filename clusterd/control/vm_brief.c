@@ -104,7 +104,7 @@ json_t *vm_brief_for_health(const struct view_source *source, const Wire__Vm *vm
 		{ "trouble" }, { "tries" }, { "retry" }, { "protected" }, { "wanted" },
 		{ "unmanaged" }, { "possible_owners" }, { "preferred_owners" },
 		{ "pending_restart" }, { "pending" }, { "changed_outside" }, { "image" },
-		{ "freeze" }, { "parked" },
+		{ "freeze" }, { "parked" }, { "yields" }, { "yielded" },
 		{ 0 },
 	};
 	static const struct view_table table = { .fields = fields, .like = &view_vm };

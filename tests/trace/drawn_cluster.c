@@ -196,10 +196,12 @@ static void draw_rules(struct drawn *drawn, struct rng *rng, unsigned v)
 
 static void draw_vms(struct drawn *drawn, struct rng *rng, bool has_volume)
 {
-	drawn->vms_n = 1 + rng_below(rng, DRAWN_VMS);
+	bool is_tight = drawn->seed >= DRAWN_TIGHT_SEEDS;
+
+	drawn->vms_n = is_tight ? DRAWN_VMS : 1 + rng_below(rng, DRAWN_VMS);
 	for (unsigned v = 0; v < drawn->vms_n; v++) {
 		_cleanup_(freep) char *disk = mem_printf(WORLD_LUN "%s.raw", drawn_vms[v]);
-		unsigned memory_mib = 256 + 512 * rng_below(rng, 4);
+		unsigned memory_mib = (is_tight ? 1280 : 256) + 512 * rng_below(rng, 4);
 
 		drawn->on_volume[v] = has_volume && !drawn->on_bridge[v] && rng_permille(rng, 600);
 		if (drawn->on_volume[v])
@@ -210,6 +212,11 @@ static void draw_vms(struct drawn *drawn, struct rng *rng, bool has_volume)
 			world_add_vm(drawn->world, drawn_vms[v], memory_mib);
 		world_settle(drawn->world, 1000);
 		draw_rules(drawn, rng, v);
+		if (is_tight && rng_permille(rng, 500))
+			set_vm(drawn, drawn_vms[v], "yield", "yes");
+		if (is_tight && world_vm(drawn->world, drawn_vms[v])->yields &&
+		    rng_permille(rng, 800))
+			set_vm(drawn, drawn_vms[v], "priority", "low");
 	}
 	world_settle(drawn->world, 20000);
 }

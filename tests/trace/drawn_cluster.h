@@ -15,6 +15,9 @@
 enum { DRAWN_NODES = 5, DRAWN_VMS = 7 };
 extern const char *const drawn_vms[DRAWN_VMS];
 
+/* The seeds from this one on draw full nodes, and VMs that yield. */
+enum { DRAWN_TIGHT_SEEDS = 1000000 };
+
 struct drawn {
 	uint64_t seed;
 	struct world *world;

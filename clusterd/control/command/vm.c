@@ -56,6 +56,8 @@ int command_check_vm_key(struct command_builder *builder, const char *key, const
 		return command_need_feature(builder, FEATURE_SLOWDOWN);
 	if (strcmp(key, "protect_network") == 0)
 		return command_need_feature(builder, FEATURE_UPLINKS);
+	if (strcmp(key, "yield") == 0)
+		return command_need_feature(builder, FEATURE_YIELD);
 	if (strcmp(key, "back") == 0)
 		return command_need_feature(builder, FEATURE_OUTAGES);
 	if (strcmp(key, "max_cpu_wait") == 0 || strcmp(key, "max_memory_wait") == 0)

@@ -8,10 +8,11 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/survive.h"
+#include "messages/yield.h"
 
 enum { LIST_MAX = 20 };
 
-static const char *const part_words[OUTAGE_PARTS] = { "notice", "proof", "after",
+static const char *const part_words[OUTAGE_PARTS] = { "notice", "proof", "after", "yield",
 						      "turn",	"start", "boot" };
 
 /* The parts come first, in their order. */
@@ -19,6 +20,7 @@ static const struct view_field outage_fields[] = {
 	{ "notice_ms", NUMBER, "the time until the cluster notices the failure" },
 	{ "proof_ms", NUMBER, "the time until the VM is proven not to write any more" },
 	{ "after_ms", NUMBER, "its wait for the VMs of its `after`" },
+	{ "yield_ms", NUMBER, "its longest wait for VMs that shut down to give way" },
 	{ "turn_ms", NUMBER, "its wait for other starts" },
 	{ "start_ms", NUMBER, "the start of QEMU, or the migration after a lost uplink" },
 	{ "boot_ms", NUMBER, "the time until its `ready` is met" },
@@ -33,6 +35,7 @@ const struct view_table view_outage = { "Outage", NULL, outage_fields };
 static const struct view_field vm_outage_fields[] = {
 	{ "failure", TEXT, "`node`, or `power` if it takes longer without the node's BMC" },
 	{ "times", OBJECT, "the forecast for that failure", .of = &view_outage },
+	{ "yielders", TEXT, "the VMs that it would wait for to give way; else `\"\"`" },
 	{ "warning", TEXT, "why it would or may miss its `back`, with a remedy; else `\"\"`" },
 	{ 0 },
 };
@@ -73,6 +76,8 @@ static void say_part(const struct state *state, const Wire__Vm *vm,
 		buf_append_str(text, MSG_OUTAGE_NOTICE);
 	else if (part == OUTAGE_AFTER)
 		buf_printf(text, MSG_OUTAGE_AFTER, vm->name);
+	else if (part == OUTAGE_YIELD)
+		buf_append_str(text, MSG_YIELD_OUTAGE);
 	else if (part == OUTAGE_TURN)
 		buf_printf(text, MSG_OUTAGE_TURN, vm->name);
 	else if (part == OUTAGE_START)
@@ -147,6 +152,7 @@ json_t *outage_view_of_vm(const struct view *view)
 	const Wire__Vm *vm = view->record;
 	const struct outlook_outage *outage = outage_if_protected(view->source, vm);
 	_cleanup_(buf_free) struct buf warning = { 0 };
+	const char *yielders = NULL;
 
 	if (!outage)
 		return json_null();
@@ -154,9 +160,12 @@ json_t *outage_view_of_vm(const struct view *view)
 		say_late(view->source->state, vm, outage, &warning);
 	else if (vm->back_s)
 		say_unmeasured(view->source->state, vm, outage, &warning);
-	return json_pack("{s:s,s:o,s:o}", "failure",
+	if (outage->times.parts[OUTAGE_YIELD].ms)
+		yielders = view->source->outlook->yielders[outage->node - 1];
+	return json_pack("{s:s,s:o,s:o,s:o}", "failure",
 			 outage->kind == FAILURE_POWER ? "power" : "node", "times",
-			 outage_view_json(&outage->times), "warning", view_text(buf_str(&warning)));
+			 outage_view_json(&outage->times), "yielders", view_text(yielders ?: ""),
+			 "warning", view_text(buf_str(&warning)));
 }
 
 json_t *outage_view_late_vms(const struct view *view)

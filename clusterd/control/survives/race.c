@@ -33,7 +33,7 @@ struct race {
 	const struct state *state;
 	struct projected_usage *projected;
 	const struct failure *failure;
-	const struct fate *fates;
+	struct fate *fates;
 	const bool *stays;
 	size_t n;
 	uint64_t draining;	/* nodes that outlive the failure */
@@ -199,6 +199,7 @@ static void run_order(struct race *race, unsigned order, struct outlook_cause *c
 			continue;
 		fate = (struct fate){ state_at(race->state, WIRE__TABLE__TABLE_VM, at) };
 		fate.lead = is_hit ? lead_of_hit(race, order, hit) : lead;
+		fate.migrates = fate.lead == LEAD_BYSTANDER && !is_hit;
 		if (delay_of(race, fate.vm, &on) & order & COPY_STAYS)
 			outlook_hold(race->projected, at, on, &held);
 		buf_append(&list, &fate, sizeof(fate));
@@ -217,6 +218,7 @@ static void run_order(struct race *race, unsigned order, struct outlook_cause *c
 	outlook_let_go(race->projected, &held);
 	for (size_t i = 0; i < race->n; i++) {
 		ret_to[i] = all[places[i]].to;
+		race->fates[i].awaits_room |= all[places[i]].awaits_room;
 		if (causes) {
 			causes[i] = found[places[i]];
 			found[places[i]].nodes = NULL;
@@ -233,6 +235,7 @@ void race_place(const struct state *state, struct projected_usage *projected,
 	struct race race = { state, projected, failure, fates, stays, n };
 	_cleanup_(freep) uint32_t *usual = mem_new_array(uint32_t, n);
 	_cleanup_(freep) uint32_t *other = mem_new_array(uint32_t, n);
+	struct buf would_yield;
 	size_t staying = 0;
 
 	while (staying < n && stays[staying])
@@ -248,6 +251,8 @@ void race_place(const struct state *state, struct projected_usage *projected,
 	if (failure->kind <= FAILURE_LINK)
 		lead_by_cuts(&race, fates);
 	run_order(&race, 0, causes, usual);
+	would_yield = projected->would_yield;
+	projected->would_yield = (struct buf){ 0 };
 	/* A plan for each single VM is costly, so it is made only where a VM lacks a place. */
 	for (size_t i = 0; failure->kind == FAILURE_PATH && failure->volume->wwid[0] && i < n; i++)
 		if (!usual[i] && !stays[i])
@@ -260,6 +265,8 @@ void race_place(const struct state *state, struct projected_usage *projected,
 		for (size_t i = 0; i < n; i++)
 			ret_uncertain[i] |= !stays[i] && !usual[i] != !other[i];
 	}
+	buf_free(&projected->would_yield);
+	projected->would_yield = would_yield;
 	for (size_t i = 0; i < n; i++)
 		fates[i].to = ret_uncertain[i] ? 0 : usual[i];
 }

@@ -216,7 +216,7 @@ static bool offer_migration(struct search *search, const Wire__Vm *vm)
 
 	place_evacuees(search->state, source->busy.loads,
 		       source->standing.ready & search->scene->projected.assignment->nodes,
-		       &(struct evicted_vm){ vm, WIRE__VM__DRAIN__QUICK }, 1, &place);
+		       &(struct evicted_vm){ vm, WIRE__VM__DRAIN__QUICK }, 1, &place, NULL);
 	return place.node && OFFER(search, "vm", "migrate", vm->name,
 				   name_of(search, plan_bit(place.node)), "--quick");
 }

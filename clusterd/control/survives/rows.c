@@ -150,6 +150,8 @@ static const struct view_field survival_fields[] = {
 	{ "lost", NUMBER, "how many VMs do not come back" },
 	{ "uncertain", NUMBER, "how many of those may get away, because a race decides" },
 	{ "reasons", OBJECTS, "the first 8 reasons for that", .of = &reason_table },
+	{ "yielding", NUMBER, "how many healthy VMs are shut down to give way (`yield=yes`)" },
+	{ "yielders", TEXTS, "the first 10 of them; all, if one `failure` was asked for" },
 	{ "remedy", TEXT, "the commands of `remedies` as one line; `\"\"`: no command helps" },
 	{ "remedies", OBJECTS, "the smallest change that improves this row; each step is needed",
 	  .of = &view_remedy_step },
@@ -239,6 +241,23 @@ static void set_toll(const struct survives_verdict *verdict, json_t *row)
 	view_set_number(row, "uncertain", uncertain);
 }
 
+static void set_yielders(const struct survives_scene *scene, const struct survives_verdict *verdict,
+			 bool names_all, json_t *row)
+{
+	const struct assignment_leaver *all = (const void *)verdict->yielders.data;
+	size_t n = verdict->yielders.len / sizeof(*all);
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < n && (names_all || i < NAMES_MAX); i++) {
+		const Wire__Vm *vm =
+			state_at(scene->source.state, WIRE__TABLE__TABLE_VM, all[i].vm);
+
+		json_array_append_new(names, view_text(vm->name));
+	}
+	view_set_number(row, "yielding", n);
+	json_object_set_new(row, "yielders", names);
+}
+
 json_t *survives_row(struct survives_scene *scene, const struct failure *failure, bool with_vms)
 {
 	const struct state *state = scene->source.state;
@@ -251,6 +270,7 @@ json_t *survives_row(struct survives_scene *scene, const struct failure *failure
 	view_set_text(row, "kind", kind_words[failure->kind]);
 	set_toll(&verdict, row);
 	json_object_set_new(row, "reasons", reasons_json(&verdict));
+	set_yielders(scene, &verdict, with_vms, row);
 	remedy_set_fields(scene, &verdict, row);
 	view_set_text(row, "assumed", buf_str(&scene->assumed));
 	for (size_t i = 0; with_vms && i < verdict.n; i++)

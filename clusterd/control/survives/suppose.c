@@ -299,7 +299,7 @@ static void go_on_draining(struct supposed *copy, uint32_t node)
 			fates[n++] = (struct fate){ vm, node };
 	}
 	places = mem_new_array(struct placement_request, n);
-	n = survives_plan_drain(copy->source, fates, n, places);
+	n = survives_plan_drain(copy->source, fates, n, places, NULL);
 	for (size_t i = 0; i < n; i++)
 		if (places[i].node)
 			begin_migration(copy, places[i].vm, places[i].node);

@@ -24,13 +24,14 @@
 #include "messages/fence.h"
 #include "messages/network_proof.h"
 #include "messages/survive.h"
+#include "messages/yield.h"
 
 enum { VMS_NAMED = 3 };
 
 /* ---------------------------------------------------------------- planned work */
 
 size_t survives_plan_drain(const struct view_source *source, const struct fate *fates, size_t all,
-			   struct placement_request *ret_places)
+			   struct placement_request *ret_places, struct place_yielding *yielding)
 {
 	_cleanup_(freep) struct evicted_vm *vms = mem_new_array(struct evicted_vm, all);
 	size_t n = 0;
@@ -43,11 +44,32 @@ size_t survives_plan_drain(const struct view_source *source, const struct fate *
 		    !drain_obstacle(vm, method))
 			vms[n++] = (struct evicted_vm){ vm, method };
 	}
-	if (n)
-		place_evacuees(source->state, source->busy.loads,
-			       source->standing.ready & ~plan_bit(fates[0].from), vms, n,
-			       ret_places);
-	return n;
+	return n ? place_evacuees(source->state, source->busy.loads,
+				  source->standing.ready & ~plan_bit(fates[0].from), vms, n,
+				  ret_places, yielding)
+		 : 0;
+}
+
+/* A VM that was saved returns only behind all others, and is left out. */
+static void assume_yielding(struct survives_scene *scene, const struct place_yielding *yielding)
+{
+	struct projected_usage *projected = &scene->projected;
+	_cleanup_(buf_free) struct buf saved = { 0 }, names = { 0 };
+
+	for (size_t i = 0; i < yielding->n; i++) {
+		struct assignment_leaver leaver = {
+			node_usage_at(&projected->layout, yielding->vms[i].vm)
+		};
+
+		assignment_set(projected->assignment, leaver.vm, plan_bit(yielding->vms[i].to));
+		if (yielding->vms[i].to)
+			continue;
+		projected->layout.vms[leaver.vm].starts = 0;
+		buf_append(&saved, &leaver, sizeof(leaver));
+	}
+	projected_name_leavers(scene->source.state, projected, &saved, &names);
+	if (names.len)
+		buf_printf(&scene->assumed, MSG_YIELD_DRAIN_ASSUMED, buf_str(&names));
 }
 
 static void assume_moves(struct survives_scene *scene, const struct failure *node)
@@ -57,8 +79,11 @@ static void assume_moves(struct survives_scene *scene, const struct failure *nod
 	size_t n = outlook_find_hit(scene->source.state, projected, node, &fates);
 	_cleanup_(freep) struct placement_request *places =
 		mem_new_array(struct placement_request, n);
+	struct place_yielding yielding = { 0 };
 
-	n = survives_plan_drain(&scene->source, fates, n, places);
+	n = survives_plan_drain(&scene->source, fates, n, places, &yielding);
+	assume_yielding(scene, &yielding);
+	free(yielding.vms);
 	for (size_t i = 0; i < n; i++)
 		if (places[i].node)
 			assignment_set(projected->assignment,
@@ -89,6 +114,8 @@ static void assume_drain(struct survives_scene *scene, const Wire__Node *node)
 		buf_printf(&names, "%s%s", i ? ", " : "", left[i].vm->name);
 	if (n > VMS_NAMED)
 		buf_printf(&names, MSG_FENCE_AND_MORE, n - VMS_NAMED);
+	if (n && scene->assumed.len)
+		buf_append_str(&scene->assumed, "; ");
 	if (n && scene->is_off)
 		buf_printf(&scene->assumed, MSG_SURVIVES_SHUT_DOWN, node->name, buf_str(&names));
 	else if (n)
@@ -354,6 +381,14 @@ static void lose_without_network(const struct state *state, struct survives_verd
 	}
 }
 
+static enum loss_cause loss_without_room(const struct survives_scene *scene,
+					 const struct fate *fate)
+{
+	const struct node_usage *layout = &scene->projected.layout;
+
+	return layout->vms[node_usage_at(layout, fate->vm->id)].yields ? LOSS_CHOSEN : LOSS_ROOM;
+}
+
 /* A VM that cannot restart leaves its node all the same, and binds no partner to that node. */
 static void place_survivors(struct survives_scene *scene, struct survives_verdict *verdict)
 {
@@ -397,7 +432,8 @@ static void place_survivors(struct survives_scene *scene, struct survives_verdic
 		else
 			record_linef(why, sizeof(why), MSG_SURVIVES_NO_NODE);
 		lose_vm(&verdict->losses[i],
-			races[i] || (causes[i].lacking && !causes[i].nodes) ? LOSS_ROOM : LOSS_OWN,
+			races[i] || (causes[i].lacking && !causes[i].nodes)
+				? loss_without_room(scene, &verdict->fates[i]) : LOSS_OWN,
 			why);
 		verdict->losses[i].is_uncertain |= races[i];
 		outlook_cause_free(&causes[i]);
@@ -648,8 +684,10 @@ static const Wire__Vm *stuck_bystander(struct survives_scene *scene, const struc
 	size_t n = outlook_find_hit(scene->source.state, &scene->projected, &whole, &fates);
 	_cleanup_(freep) bool *stays = mem_new_array(bool, n);
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		stays[i] = failure_hits(path, fates[i].vm);
+		fates[i].migrates = true;
+	}
 	outlook_place(scene->source.state, &scene->projected, &whole, fates, n, stays, NULL);
 	for (size_t i = 0; i < n; i++)
 		if (!stays[i] && (!fates[i].to || !can_migrate(scene, &fates[i])))
@@ -732,8 +770,11 @@ void survives_judge(struct survives_scene *scene, const struct failure *failure,
 	default:
 		judge_death(scene, ret);
 	}
+	buf_reset(&scene->projected.would_yield);
 	if (ret->n)
 		place_survivors(scene, ret);
+	ret->yielders = scene->projected.would_yield;
+	scene->projected.would_yield = (struct buf){ 0 };
 	for (size_t i = 0; i < ret->n; i++)
 		if (ret->losses[i].cause && may_get_away(scene->source.state, ret, &ret->fates[i]))
 			ret->losses[i].is_uncertain = true;
@@ -752,4 +793,5 @@ void survives_verdict_free(struct survives_verdict *verdict)
 		free(verdict->losses[i].why);
 	free(verdict->losses);
 	free(verdict->fates);
+	buf_free(&verdict->yielders);
 }

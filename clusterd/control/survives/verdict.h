@@ -39,8 +39,9 @@ void survives_scene_end(struct survives_scene *scene);
 
 /* Plans the drain of these VMs of one node. Returns how many the drain would try to move. */
 struct placement_request;
+struct place_yielding;
 size_t survives_plan_drain(const struct view_source *source, const struct fate *fates, size_t n,
-			   struct placement_request *ret_places);
+			   struct placement_request *ret_places, struct place_yielding *yielding);
 
 /* The kinds of reasons why a VM does not come back. Each has its own remedy. */
 enum loss_cause {
@@ -72,6 +73,7 @@ struct survives_verdict {
 	struct fate *fates;
 	struct vm_loss *losses;		/* one for each fate */
 	size_t n;
+	struct buf yielders;		/* struct assignment_leaver: the VMs that give way */
 	struct buf held;		/* see outlook_hold_back() */
 };
 void survives_judge(struct survives_scene *scene, const struct failure *failure,

@@ -382,6 +382,11 @@ static json_t *view_vm_pending(const struct view *view)
 	return view_text(buf_str(&all));
 }
 
+static json_t *view_vm_yielded(const struct view *view)
+{
+	return json_boolean(((const Wire__Vm *)view->record)->yielded);
+}
+
 static json_t *view_vm_revision(const struct view *view)
 {
 	return json_sprintf("0x%016" PRIx64, vm_revision(view->record));
@@ -609,7 +614,7 @@ static const struct view_field vm_fields[] = {
 	{ "is_template", BOOLEAN,
 	  "it is a template for clones, and never starts (`template=yes`)" },
 	{ "no_ha", BOOLEAN, "it never starts on another node (`ha=no`)" },
-	{ "priority", WORD, "which VMs start first, and which give way" },
+	{ "priority", WORD, "which VMs are placed and started first" },
 	{ "possible_owners", NUMBERS, "ids of the nodes that may run it (`owners`); empty: all" },
 	{ "preferred_owners", NUMBERS, "ids of the nodes that it prefers (`prefer`), best first" },
 	{ "is_windows", BOOLEAN, "it is never powered off after a timeout (`os=windows`)" },
@@ -643,6 +648,8 @@ static const struct view_field vm_fields[] = {
 	{ "quick_if_needed", BOOLEAN,
 	  "the VM is saved and restored if a live migration cannot meet these two limits" },
 	{ "drain", WORD, "how it leaves a node that is drained" },
+	{ "yields", BOOLEAN, "it gives way to VMs of a higher priority (`yield=yes`)" },
+	{ "yielded", BOOLEAN, "it has given way, and has no place again yet", view_vm_yielded },
 	{ "no_balance", BOOLEAN, "the balancer does not migrate it (`balance=no`)" },
 	{ "no_protect_network", BOOLEAN,
 	  "it is not moved off a node whose bridge has no uplink (`protect_network=no`)" },

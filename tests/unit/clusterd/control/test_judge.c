@@ -301,7 +301,8 @@ static bool restart_places(struct scene scene, size_t which)
 	for (size_t i = 0; scene.vms[i].node; i++)
 		if (scene.vms[i].node == scene.dead && !scene.vms[i].is_off)
 			lost[n++] = vm_at(&after, i);
-	place_vms(after.source.state, NULL, after.judge.ready, lost, n, NULL, NULL, NULL, places);
+	place_vms(after.source.state, NULL, after.judge.ready, lost, n, NULL, NULL, NULL, places,
+		  NULL);
 	for (size_t i = 0; i < n; i++)
 		is_placed |= places[i].vm == FIRST_VM + which && places[i].node;
 	stage_free(&after);
@@ -671,7 +672,8 @@ static unsigned compare_drains(struct scene scene, bool shutdown, uint64_t seed)
 			};
 	}
 	if (n)
-		place_evacuees(stage.source.state, NULL, stage.judge.ready, leaving, n, places);
+		place_evacuees(stage.source.state, NULL, stage.judge.ready, leaving, n, places,
+			       NULL);
 	for (size_t i = 0; i < n; i++) {
 		if (places[i].node != planned[places[i].vm - FIRST_VM])
 			printf("seed %u: VM %u\n", (unsigned)seed, (unsigned)places[i].vm);

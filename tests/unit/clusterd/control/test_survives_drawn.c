@@ -21,7 +21,8 @@
 #include "tests/unit/control_fixture.h"
 #include "tests/unit/unit.h"
 
-enum { SEEDS = 120, UNCERTAIN_PERCENT = 2, OUTCOME_MS = 150000, STRANDED_OUTCOME_MS = 400000 };
+enum { SEEDS = 120, TIGHT_SEEDS = 60 };
+enum { UNCERTAIN_PERCENT = 2, OUTCOME_MS = 150000, STRANDED_OUTCOME_MS = 400000 };
 
 static json_t *ask_rows(const struct drawn *drawn, const char *failure)
 {
@@ -60,6 +61,18 @@ static bool is_too_early(struct drawn *drawn, const json_t *row, const char *vm,
 	       drawn_back_ms(drawn, vm, before) < (uint64_t)field_number(outage, "total_ms");
 }
 
+static bool is_saved_for_drain(struct drawn *drawn, const char *name)
+{
+	for (unsigned node = 1; node <= drawn->nodes_n; node++) {
+		const struct core *core = world_core(drawn->world, node);
+		const Wire__Vm *vm = core ? state_vm_named(core_state(core), name) : NULL;
+
+		if (vm && vm->yielded && vm->yielded->node)
+			return true;
+	}
+	return false;
+}
+
 /* A VM that has lost its volume or its uplink is of no use on that node, though its QEMU runs. */
 static const char *untruth(struct drawn *drawn, const json_t *row, const char *vm,
 			   const struct drawn_before *before)
@@ -68,6 +81,14 @@ static const char *untruth(struct drawn *drawn, const json_t *row, const char *v
 	unsigned node = drawn_runs(drawn, vm);
 	bool is_well = node && !drawn_is_struck(drawn, vm, node);
 
+	if (field_lists(json_object_get(row, "yielders"), vm))
+		return is_well && !drawn_has_restarted(drawn, vm, before) &&
+				       !field_number(row, "uncertain")
+			       ? "has not given way, and was to"
+			       : NULL;
+	/* A drain that is under way may need more room, which is not the failure's doing. */
+	if (!fate && is_saved_for_drain(drawn, vm))
+		return NULL;
 	if (!fate && before->node)
 		return is_well && !drawn_has_restarted(drawn, vm, before)
 			       ? NULL
@@ -223,12 +244,12 @@ static void check_all_kinds_came(const char *followed)
 	}
 }
 
-static void test_forecasts_hold(void)
+/* Returns in how many forecasts VMs gave way. */
+static unsigned check_seeds(uint64_t first, uint64_t n)
 {
 	_cleanup_(buf_free) struct buf all = { 0 };
-	uint64_t first = number_from("SURVIVES_FIRST", 1), n = number_from("SURVIVES_SEEDS", SEEDS);
 	const char *story = getenv("SURVIVES_STORY");
-	unsigned pairs = 0, wrong = 0, uncertain = 0, remedies = 0, useless = 0;
+	unsigned pairs = 0, wrong = 0, uncertain = 0, remedies = 0, useless = 0, yielding = 0;
 
 	for (uint64_t seed = first; seed < first + n; seed++) {
 		struct drawn drawn;
@@ -243,9 +264,12 @@ static void test_forecasts_hold(void)
 			const char *remedy = field_text(row, "remedy");
 
 			pairs++;
+			yielding += field_number(row, "yielding") > 0;
 			uncertain += field_number(row, "uncertain") > 0;
 			wrong += !holds_in_copy(forecast_holds, &drawn, failure, story);
-			if (!*remedy || json_object_get(followed, remedy))
+			/* VMs that wait for room would spoil a remedy between two of its steps. */
+			if (!*remedy || json_object_get(followed, remedy) ||
+			    seed >= DRAWN_TIGHT_SEEDS)
 				continue;
 			json_object_set_new(followed, remedy, json_true());
 			buf_append_str(&all, remedy);
@@ -256,12 +280,25 @@ static void test_forecasts_hold(void)
 	}
 	printf("%u of %u forecasts were wrong, and %u uncertain\n", wrong, pairs, uncertain);
 	printf("%u of %u remedies were wrong\n", useless, remedies);
-	CU_ASSERT_TRUE(pairs >= n && remedies >= n / 2);
+	CU_ASSERT_TRUE(pairs >= n && (remedies >= n / 2 || first >= DRAWN_TIGHT_SEEDS));
 	CU_ASSERT_TRUE(uncertain <= pairs * UNCERTAIN_PERCENT / 100 + DRAWN_VMS);
 	CU_ASSERT_EQUAL(useless, 0);
 	CU_ASSERT_EQUAL(wrong, 0);
-	if (n >= SEEDS)
+	if (n >= SEEDS && first < DRAWN_TIGHT_SEEDS)
 		check_all_kinds_came(buf_str(&all));
+	return yielding;
 }
 
-UNIT_MAIN("clusterd/control/survives_drawn", { "forecasts hold", test_forecasts_hold })
+static void test_forecasts_hold(void)
+{
+	check_seeds(number_from("SURVIVES_FIRST", 1), number_from("SURVIVES_SEEDS", SEEDS));
+}
+
+static void test_with_yielding(void)
+{
+	if (!getenv("SURVIVES_FIRST"))
+		CU_ASSERT(check_seeds(DRAWN_TIGHT_SEEDS, TIGHT_SEEDS) >= TIGHT_SEEDS / 2);
+}
+
+UNIT_MAIN("clusterd/control/survives_drawn", { "forecasts hold", test_forecasts_hold },
+	  { "with yielding", test_with_yielding })
