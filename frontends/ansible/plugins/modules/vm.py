@@ -194,7 +194,7 @@ def settings_of(vm: Record) -> Record:
             **{key: f"{vm[key]}%" if vm.get(key) else "default" for key in ("max_cpu_wait", "max_memory_wait")},
             "ha": not vm["no_ha"], "managed": not vm["unmanaged"], "balance": not vm["no_balance"],
             "max_slowdown": vm.get("max_slowdown") or "default", "max_slowdown_time": f"{vm.get('max_slowdown_s', 0)}s",
-            "back": f"{vm['back_s']}s" if vm.get("back_s") else "none",
+            "yield": vm.get("yields", False), "back": f"{vm['back_s']}s" if vm.get("back_s") else "none",
             "protect_network": not vm["no_protect_network"], "template": vm["is_template"], "stop_timeout": f"{vm['stop_timeout_s']}s"}
 
 

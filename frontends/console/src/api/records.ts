@@ -71,17 +71,17 @@ export interface Vm {
   priority: "medium" | "high" | "low"; possible_owners: number[]; preferred_owners: number[]; is_windows: boolean;
   overdue: boolean; stop_timeout_s: number; restart_on_shutdown: boolean; cold_start_on_lost_save: boolean; on_hang: string;
   hang_timeout_s: number; cpu: string; max_blackout_ms: number; max_move_s: number; max_slowdown: string; max_slowdown_s: number;
-  postcopy_if_needed: boolean; quick_if_needed: boolean; drain: "live" | "quick" | "stop" | "leave"; no_balance: boolean;
-  no_protect_network: boolean; back_s: number; outage: OutageOfAVm | null; start_times: StartTimes | null; max_cpu_wait: number;
-  max_memory_wait: number; apart: string; spread: string; together: string; near: string; after: string[]; ready: string;
-  xml?: string; essence: Hardware | null; live: Hardware | null; pending_restart: boolean; behind: boolean; pending: string;
-  in_force: Size | null; at_next_start: Size | null; change: string; changed_outside: string; image: string;
-  snapshots: Snapshot[]; backup: BackupsOfAVm | null; site: SitesOfAVm | null; disk_move: DiskMove | null; unused: string[];
-  parked: boolean; needs: Needs | null; last_node: number; generation: number; maybe?: Holder[]; force?: boolean;
-  cancel?: boolean; tried_nodes?: number | string; unpause?: boolean; action?: "no-action" | "reset" | "reboot" | "plan"
-  | "change" | "snapshot"; action_op?: number; chain_accepted?: string; chain_last?: string; chain_seen?: string; look?: number;
-  looked?: number | string; looked_at?: number; vouched?: number | string; away_from?: number; called_back?: boolean;
-  relieved?: Relieved | null; begun_ms?: number; start_ms?: number; hurried?: boolean; revision?: string; }
+  postcopy_if_needed: boolean; quick_if_needed: boolean; drain: "live" | "quick" | "stop" | "leave"; yields: boolean;
+  yielded: boolean; no_balance: boolean; no_protect_network: boolean; back_s: number; outage: OutageOfAVm | null;
+  start_times: StartTimes | null; max_cpu_wait: number; max_memory_wait: number; apart: string; spread: string; together: string;
+  near: string; after: string[]; ready: string; xml?: string; essence: Hardware | null; live: Hardware | null;
+  pending_restart: boolean; behind: boolean; pending: string; in_force: Size | null; at_next_start: Size | null; change: string;
+  changed_outside: string; image: string; snapshots: Snapshot[]; backup: BackupsOfAVm | null; site: SitesOfAVm | null;
+  disk_move: DiskMove | null; unused: string[]; parked: boolean; needs: Needs | null; last_node: number; generation: number;
+  maybe?: Holder[]; force?: boolean; cancel?: boolean; tried_nodes?: number | string; unpause?: boolean; action?: "no-action"
+  | "reset" | "reboot" | "plan" | "change" | "snapshot"; action_op?: number; chain_accepted?: string; chain_last?: string;
+  chain_seen?: string; look?: number; looked?: number | string; looked_at?: number; vouched?: number | string; away_from?: number;
+  called_back?: boolean; relieved?: Relieved | null; begun_ms?: number; start_ms?: number; hurried?: boolean; revision?: string; }
 export interface Volume {
   id: number; name: string; state: "offline" | "pending" | "online" | "maintenance" | "failed"; reason: string; want: "online"
   | "offline" | "maintenance"; driver: string; is_directory: boolean; has_lun: boolean; has_devices: boolean; target: string;
@@ -127,8 +127,9 @@ export interface Channel {
   tests: ChannelTest[]; }
 export interface Survival {
   failure: string; kind: string; level: string; goes_on: boolean; note: string; back: number; late: number; back_ms: number;
-  expected_ms: number; partial: boolean; lost: number; uncertain: number; reasons: LostVms[]; remedy: string; remedies: Remedy[];
-  worsens: string[]; tried: boolean; advice: string; assumed: string; vms: FateOfAVm[]; }
+  expected_ms: number; partial: boolean; lost: number; uncertain: number; reasons: LostVms[]; yielding: number;
+  yielders: string[]; remedy: string; remedies: Remedy[]; worsens: string[]; tried: boolean; advice: string; assumed: string;
+  vms: FateOfAVm[]; }
 export interface Rule {
   kind: string; label: string; vms: string[]; holds: boolean; text: string; message?: string; args?: Record<string, unknown>; }
 export interface Peer {
@@ -240,7 +241,7 @@ export interface VmLoad {
   vm: number; cpu: number; peak: number; wait: number; memory_wait: number; io_wait: number; resident_mib: number;
   balloon_mib: number; read_kib_s: number; written_kib_s: number; received_kib_s: number; sent_kib_s: number; }
 export interface OutageOfAVm {
-  failure: string; times: Outage | null; warning: string; }
+  failure: string; times: Outage | null; yielders: string; warning: string; }
 export interface StartTimes {
   start_ms: number[]; boot_ms: number[]; since_ms: number; }
 export interface Hardware {
@@ -324,8 +325,8 @@ export interface VmSpec {
   power?: "running" | "stopped" | "paused"; memory_mib?: number; memory_max_mib?: number | null; vcpus?: number;
   vcpus_max?: number | null; cpu?: string; os?: "other" | "windows"; machine?: string; firmware?: "uefi" | "bios"; tpm?: boolean;
   disks?: VmSpecDisk[]; nics?: VmSpecNic[]; host_devices?: string[]; cd?: string | null; boot?: string[];
-  cloud_init?: VmSpecCloudInit | null; tags?: string[]; notes?: string; priority?: "high" | "medium" | "low"; ha?: boolean;
-  managed?: boolean; template?: boolean; balance?: boolean; drain?: "live" | "quick" | "stop" | "leave";
+  cloud_init?: VmSpecCloudInit | null; tags?: string[]; notes?: string; priority?: "high" | "medium" | "low"; yield?: boolean;
+  ha?: boolean; managed?: boolean; template?: boolean; balance?: boolean; drain?: "live" | "quick" | "stop" | "leave";
   on_guest_shutdown?: "stop" | "restart"; stop_timeout_s?: number | null; rules?: VmSpecRules; backup?: VmSpecBackup; }
 export interface VmStatus {
   uuid: string; state: string; node: string | null; protected: boolean; unprotected_reason: string | null; addresses: string[];
@@ -369,8 +370,8 @@ export interface GuestAddress {
 export interface GuestFileSystem {
   mount: string; type: string; size_mib: number; used_mib: number; }
 export interface Outage {
-  notice_ms: number; proof_ms: number; after_ms: number; turn_ms: number; start_ms: number; boot_ms: number; total_ms: number;
-  expected_ms: number; unknown: string[]; }
+  notice_ms: number; proof_ms: number; after_ms: number; yield_ms: number; turn_ms: number; start_ms: number; boot_ms: number;
+  total_ms: number; expected_ms: number; unknown: string[]; }
 export interface Disk {
   target: string; source: string; format: string; kind: string; bus: string; cache: string; readonly: boolean; cdrom: boolean;
   shareable: boolean; optional: boolean; chain: string[]; }

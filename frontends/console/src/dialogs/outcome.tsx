@@ -13,6 +13,7 @@ const WAYS: Record<string, string> = {
   quick: "paused during the move",
   stop: "shut down, then started",
   start: "restarted",
+  save: "saved until there is room (yield=yes)",
 };
 const FIELDS: Record<string, string> = {
   vcpus: "Virtual CPUs",
@@ -79,6 +80,9 @@ export function Consequences({ of, tone }: { of: Consequence[]; tone: Tone }) {
   );
 }
 
+const wayOf = ({ how, kind, reason }: Move): string =>
+  !how && reason === "gives-way" ? "shut down to give way (yield=yes)" : (WAYS[how ?? kind] ?? kind);
+
 export const Moves = ({ moves }: { moves: Move[] }) => (
   <DataTable
     name="Planned moves"
@@ -96,7 +100,7 @@ export const Moves = ({ moves }: { moves: Move[] }) => (
           </>
         ),
       },
-      { title: "How", cell: move => WAYS[move.how ?? move.kind] ?? move.kind },
+      { title: "How", cell: wayOf },
       moves.some(move => move.about_ms) && {
         title: "Duration",
         cell: move => (move.about_ms ? `about ${duration(move.about_ms)}` : ""),

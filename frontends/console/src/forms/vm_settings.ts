@@ -90,6 +90,7 @@ const groups = (): Record<string, Setting[]> => ({
     rule("spread", "Prefer apart"),
     rule("together", "Keep together"),
     rule("near", "Prefer together"),
+    yesNo("yield=", "Give way to VMs of a higher priority", vm => vm.yields),
     yesNo("balance=", "The balancer may migrate it", vm => !vm.no_balance),
     yesNo("protect_network=", "Leave a node without uplink", vm => !vm.no_protect_network),
     amount("max_cpu_wait=", "Tolerated wait for a CPU", "%", vm => vm.max_cpu_wait, "default"),

@@ -56,6 +56,10 @@ export const SurvivalTable = ({ name, rows }: { name: string; rows: Survival[] }
                 {n > 3 ? count(n, "VM") : some(names)}: {reason}
               </Hint>
             ))}
+            <Hint>
+              {row.yielding > 0 &&
+                `${row.yielding > 3 ? count(row.yielding, "VM") : some(row.yielders)} would be shut down to give way.`}
+            </Hint>
             <Hint>{row.advice}</Hint>
             <Hint>{row.remedies.length > 1 && "All of these steps are needed:"}</Hint>
             <div className="row">
