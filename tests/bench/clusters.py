@@ -75,6 +75,11 @@ def tight(i, seed):
     return make(8, 200, seed + i, fill=(0.76, 0.79, 0.82, 0.85)[i % 4], groups=i % 3 * 4)
 
 
+def yielding(snapshot: dict) -> dict:
+    """The same cluster, in which all VMs of low priority yield."""
+    return {**snapshot, "vms": [{**vm, "yield": vm["priority"] == "low"} for vm in snapshot["vms"]]}
+
+
 def plan(snapshot, *question, under=()):
     """The planner's answer, an object. under: the words of a command that is to run it."""
     run = subprocess.run([*under, BUILD / "clusterctl/clusterctl", "plan", "--snapshot", "-",

@@ -113,6 +113,28 @@ static void check_incidents(struct invariants *invariants)
 	}
 }
 
+static void check_yielding(struct invariants *invariants, const Wire__VmStep *step)
+{
+	const struct state *state = invariants->state;
+	const Wire__Vm *vm = state_vm(state, step->vm);
+
+	if (!step->yields || step->force)
+		return;
+	invariants->world->counts.gave_way++;
+	if (!vm->yields)
+		world_fail(invariants->world, "%s gives way without yield=yes", vm->name);
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
+		const Wire__Vm *other = state_at(state, WIRE__TABLE__TABLE_VM, i);
+
+		for (size_t a = 0; a < other->n_after; a++)
+			if (other->after[a] == vm->id && !other->yields &&
+			    other->phase == PHASE(RUN) &&
+			    other->wanted == WIRE__VM__WANTED__RUNNING)
+				world_fail(invariants->world, "%s gives way, although %s needs it",
+					   vm->name, other->name);
+	}
+}
+
 void invariants_check_records(struct invariants *invariants, const Wire__Entry *entry,
 			      const Wire__Verdict *verdict)
 {
@@ -126,6 +148,9 @@ void invariants_check_records(struct invariants *invariants, const Wire__Entry *
 	if (command && command->body_case == WIRE__COMMAND__BODY_VM_ADD &&
 	    verdict->code == WIRE__VERDICT__CODE__OK)
 		admin_adds_vm(invariants->world, command->vm_add->vm->uuid);
+	if (command && command->body_case == WIRE__COMMAND__BODY_VM_STEP &&
+	    verdict->code == WIRE__VERDICT__CODE__OK)
+		check_yielding(invariants, command->vm_step);
 	check_incidents(invariants);
 	if (command && invariants->world->config.balance)
 		invariants_check_balance(invariants, command, verdict);

@@ -24,6 +24,7 @@ void scenario_run(const struct scenario *scenario, struct buf *story, struct fau
 				       .self = scenario->self,
 				       .ring = scenario->ring,
 				       .lun = scenario->lun,
+				       .tight = scenario->tight,
 				       .balance = scenario->balance };
 	struct fault_mix mix;
 	struct fault_source faults = { 0 };
@@ -70,6 +71,8 @@ void scenario_write(const struct scenario *scenario, struct buf *out)
 		buf_printf(out, "ring\n");
 	if (scenario->lun)
 		buf_printf(out, "lun\n");
+	if (scenario->tight)
+		buf_printf(out, "tight\n");
 	if (scenario->balance)
 		buf_printf(out, "balance\n");
 	for (size_t i = 0; i < scenario->faults.n; i++)
@@ -92,6 +95,10 @@ static int read_line(const char *line, struct scenario *scenario)
 	}
 	if (strcmp(line, "self\n") == 0) {
 		scenario->self = true;
+		return 0;
+	}
+	if (strcmp(line, "tight\n") == 0) {
+		scenario->tight = true;
 		return 0;
 	}
 	if (strcmp(line, "balance\n") == 0) {

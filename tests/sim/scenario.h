@@ -13,6 +13,7 @@
  *	self				nodes that are cut off end their guests; or no such line
  *	ring				the cluster keeps corosync.conf; or no such line
  *	lun				the nodes share a LUN; or no such line
+ *	tight				nodes are full, and VMs yield; or no such line
  *	balance				the balancer is automatic; or no such line
  *	12345 power n2 4000 1		a line for each fault (fault.h)
  */
@@ -25,7 +26,7 @@
 struct scenario {
 	uint64_t seed, events;
 	uint32_t nodes;
-	bool self, ring, balance, lun;
+	bool self, ring, balance, lun, tight;
 	const struct version *next; /* these three are of the world; not in the file */
 	bool eager;
 	const struct storage_backend_kind *backend; /* NULL: the model; not in the file either */

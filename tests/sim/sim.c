@@ -3,7 +3,7 @@
  * sim: whole clusters under faults, one seed after the other.
  *
  *	sim [--seeds N] [--first S] [--nodes K] [--events E] [--store S] [--twice] [--shrink RUNS]
- *	    [--self] [--ring] [--balance] [--lun] [--json] [--story]
+ *	    [--self] [--ring] [--balance] [--lun] [--tight] [--json] [--story]
  *	sim [--store S] [--twice] [--shrink RUNS] [--story] FILE...
  *
  * Without --nodes: clusters of 2, 3, 5, 7 and 16 nodes, so many seeds each. After so many events
@@ -52,7 +52,7 @@ static const char *const stores[] = { "model", "sqlite", "both" };
 struct options {
 	enum store store;
 	uint64_t seeds, first, nodes, events, shrink;
-	bool json, story, twice, self, ring, balance, lun;
+	bool json, story, twice, self, ring, balance, lun, tight;
 };
 
 struct sum {
@@ -104,10 +104,11 @@ static void say_wrong(const struct options *options, const struct scenario *scen
 		return;
 	printf("seed %" PRIu64 ", %" PRIu32 " nodes: %s\n", scenario->seed, scenario->nodes, wrong);
 	printf("  sim --store %s --nodes %" PRIu32 " --first %" PRIu64
-	       " --seeds 1 --events %" PRIu64 "%s%s%s%s --story\n",
+	       " --seeds 1 --events %" PRIu64 "%s%s%s%s%s --story\n",
 	       stores[options->store], scenario->nodes, scenario->seed, scenario->events,
 	       scenario->self ? " --self" : "", scenario->ring ? " --ring" : "",
-	       scenario->balance ? " --balance" : "", scenario->lun ? " --lun" : "");
+	       scenario->balance ? " --balance" : "", scenario->lun ? " --lun" : "",
+	       scenario->tight ? " --tight" : "");
 	if (options->shrink)
 		show_why(options, scenario, wrong);
 	fflush(stdout);
@@ -148,6 +149,7 @@ static void run_seeds(const struct options *options, uint32_t nodes, struct sum 
 					     .self = options->self,
 					     .ring = options->ring,
 					     .lun = options->lun,
+					     .tight = options->tight,
 					     .balance = options->balance };
 		struct outcome outcome;
 		struct buf story = { 0 };
@@ -231,6 +233,10 @@ static uint64_t run_all(const struct options *options, uint32_t nodes)
 		printf("%" PRIu32 " nodes: the balancer has migrated no VM amid faults\n", nodes);
 		sum.bad++;
 	}
+	if (options->tight && options->seeds >= BALANCED_SEEDS && !sum.counts.gave_way) {
+		printf("%" PRIu32 " nodes: no VM has given way\n", nodes);
+		sum.bad++;
+	}
 	if (options->lun && nodes == 2 && options->seeds >= WITNESS_SEEDS && !sum.counts.wins) {
 		printf("%" PRIu32 " nodes: no node has won the disk witness\n", nodes);
 		sum.bad++;
@@ -242,7 +248,8 @@ static uint64_t run_all(const struct options *options, uint32_t nodes)
 static int usage(void)
 {
 	fputs("usage: sim [--seeds N] [--first S] [--nodes K] [--events E] "
-	      "[--store model|sqlite|both] [--self] [--ring] [--balance] [--lun] [--twice] "
+	      "[--store model|sqlite|both] [--self] [--ring] [--balance] [--lun] [--tight] "
+	      "[--twice] "
 	      "[--shrink RUNS] [--json] [--story] [FILE...]\n", stderr);
 	return 2;
 }
@@ -271,6 +278,7 @@ static int parse(int argc, char **argv, struct options *options)
 		{ "ring", no_argument, NULL, 'r' },
 		{ "balance", no_argument, NULL, 'b' },
 		{ "lun", no_argument, NULL, 'u' },
+		{ "tight", no_argument, NULL, 'T' },
 		{ "twice", no_argument, NULL, '2' },
 		{ "shrink", required_argument, NULL, 'k' },
 		{ 0 },
@@ -300,6 +308,8 @@ static int parse(int argc, char **argv, struct options *options)
 			options->ring = true;
 		else if (c == 'u')
 			options->lun = true;
+		else if (c == 'T')
+			options->tight = true;
 		else if (c == 'b')
 			options->balance = true;
 		else if (c == '2')

@@ -36,6 +36,9 @@ struct storage_backend_kind;
 struct version;
 struct world;
 
+/* The second is the memory of a VM with that of its QEMU. */
+enum { WORLD_TIGHT_VMS = 8, WORLD_VM_TAKES_MIB = 320 };
+
 struct world_config {
 	uint64_t seed;
 	uint32_t nodes;			/* at the beginning: 1 … WORLD_NODES */
@@ -46,6 +49,7 @@ struct world_config {
 	bool self;			/* nodes that are cut off end their guests (fence.self) */
 	bool ring;			/* the cluster keeps corosync.conf of its nodes */
 	bool lun;			/* there is a LUN, which two nodes make their witness */
+	bool tight;			/* nodes are full, and VMs yield */
 	bool balance;			/* nodes report load, and the balancer is automatic */
 	struct buf *story;		/* what happens is written there; NULL: it is not */
 };
@@ -59,6 +63,7 @@ struct world_counts {
 	uint64_t ends;			/* guests that a node has ended, for it was cut off */
 	uint64_t tries;			/* nodes that were switched off to see that this works */
 	uint64_t wins;			/* of the disk witness */
+	uint64_t gave_way;		/* VMs that were shut down or saved for others */
 	uint64_t balanced;		/* optional migrations that began before the healing */
 	uint64_t yielded;		/* optional migrations that gave way */
 };

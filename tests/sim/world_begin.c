@@ -59,7 +59,7 @@ static void genesis(struct world *world, uint64_t knowing, bool known)
 		halt.over = true;
 		cluster.halt = &halt;
 	}
-	if (world->config.vms || world->config.balance || world->config.lun)
+	if (world->config.vms || world->config.balance || world->config.lun || world->config.tight)
 		cluster.feature_level = version_this.level;
 	if (world->config.ring)
 		cluster.ring = &ring;

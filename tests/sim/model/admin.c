@@ -42,6 +42,7 @@ struct admin *admin_new(struct world *world)
 	admin->vms = world->config.vms ? 0 : 1 + rng_below(&world->rng, 8);
 	/* The balancer takes each VM only once in an hour. */
 	admin->vms += world->config.balance ? 8 : 0;
+	admin->vms = world->config.tight ? WORLD_TIGHT_VMS : admin->vms;
 	return admin;
 }
 
@@ -719,12 +720,27 @@ Wire__Command *admin_some_claim(struct rng *rng, const Wire__Vm *vm)
 	}
 }
 
+static Wire__Command *some_yielding(struct world *world, struct rng *rng)
+{
+	static const char *const pairs[][2] = {
+		{ "yield", "yes" },	{ "yield", "yes" },	{ "yield", "no" },
+		{ "priority", "low" },	{ "priority", "low" },	{ "priority", "high" },
+	};
+	const char *const *pair = pairs[rng_below(rng, ARRAY_SIZE(pairs))];
+	char name[16];
+
+	name_vm(name, 1 + rng_below(rng, world->admin->vms));
+	return admin_set_vm(name, pair[0], pair[1]);
+}
+
 void admin_ask(struct world *world, uint32_t node, uint64_t draw)
 {
 	struct rng rng = { draw };
 
 	if (world->config.balance && rng_below(&rng, 2))
 		admin_command(world, node, admin_some_balancing(world, &rng), false);
+	else if (world->config.tight && rng_below(&rng, 4) == 0)
+		admin_command(world, node, some_yielding(world, &rng), false);
 	else
 		admin_command(world, node, some_command(world, &rng), false);
 }
@@ -767,8 +783,16 @@ void admin_furnish(struct world *world)
 	/* Then both vote. */
 	for (uint32_t node = 1; world->founders == 2 && node <= 2; node++)
 		admin_command(world, 3 - node, admin_fence(node, true), true);
-	for (uint32_t vm = 1; vm <= world->admin->vms; vm++)
-		admin_command(world, 0, admin_add_vm(vm), true);
+	for (uint32_t vm = 1; vm <= world->admin->vms; vm++) {
+		Wire__Command *command = admin_add_vm(vm);
+
+		if (world->config.tight) {
+			command->vm_add->vm->yields = vm % 2;
+			command->vm_add->vm->priority =
+				vm % 2 ? WIRE__VM__PRIORITY__LOW : WIRE__VM__PRIORITY__MEDIUM;
+		}
+		admin_command(world, 0, command, true);
+	}
 }
 
 static bool runs_at(const struct world *world, const Wire__Vm *vm)

@@ -100,6 +100,10 @@ static void host_tell_facts(struct host *host, bool whole)
 	/* The VMs of a large world take three quarters of this. */
 	if (host->world->config.vms)
 		facts.memory_mib = UINT64_C(5600) * host->world->config.vms / host->world->nodes;
+	/* Only all nodes together have room for all VMs. */
+	if (host->world->config.tight)
+		facts.memory_mib =
+			(WORLD_TIGHT_VMS / host->world->nodes + 1) * (uint64_t)WORLD_VM_TAKES_MIB;
 	facts.cpus = 4;
 	facts.agent_ok = !host->told_hung;
 	facts.agent_reason = (char *)(host->told_hung ? "libvirt hung" : "");

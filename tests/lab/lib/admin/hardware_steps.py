@@ -15,6 +15,7 @@ class Set(Plain):
     # KEY=VALUE, the fact that shows it, and its value if that can be foretold. Some are drawn more often than others.
     CHOICES = [
         ("priority=high", "priority", "high"), ("priority=low", "priority", "low"),
+        ("yield=yes", "yields", True), ("yield=no", "yields", False),
         ("ha=no", "no_ha", True), *[("ha=yes", "no_ha", False)] * 2,
         ("template=yes", "is_template", True), *[("template=no", "is_template", False)] * 2, ("balance=no", "no_balance", True),
         *((f"drain={how}", "drain", how) for how in ("live", "live", "quick", "stop", "leave")),

@@ -69,6 +69,7 @@ def facts_of(site, record):
         "site": (record["site"] or {}).get("state", "here"),
         "replicas": {"vault" if replica["vault"] else "site": replica["paused"] for replica in replicas_of(record)},
         **{key: record[key] for key in SETTINGS},
+        "yields": record.get("yields", False),
         **{key: record.get(key, 0) for key in ("max_cpu_wait", "max_memory_wait", "max_slowdown_s")},
         "max_slowdown": record.get("max_slowdown", ""),
     }

@@ -134,7 +134,7 @@ class SpecIsSaved(Step):
 class SavedSpecIsApplied(Step):
     """It undoes whatever was changed since. The administrator does not mean to lose a disk by that."""
     command, typed, weight, shapes, is_alone = "a saved spec is applied", "vm apply", 9, {UNTIDY}, True
-    changes = {*HARDWARE, *LIFE, "tags", "notes", "priority", "no_ha", "is_template", "no_balance", "drain", "possible_owners",
+    changes = {*HARDWARE, *LIFE, "tags", "notes", "priority", "no_ha", "is_template", "no_balance", "yields", "drain", "possible_owners",
                "preferred_owners", "restart_on_shutdown", "apart", "spread", "together", "near", "schedule", "keep", "stop_timeout_s"}
 
     @classmethod
