@@ -20,6 +20,7 @@ static const struct {
 	{ "owners", NULL, "possible_owners" },
 	{ "prefer", NULL, "preferred_owners" },
 	{ "os", NULL, "is_windows" },
+	{ "yield", NULL, "yields" },
 	{ "on_guest_shutdown", NULL, "restart_on_shutdown" },
 };
 
