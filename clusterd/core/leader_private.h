@@ -79,6 +79,9 @@ struct leader {
 	uint64_t outages_ms;		/* their VMs were looked at last */
 	uint64_t follow_ms;		/* VMs were last found to follow others; 0 = none are */
 	bool starting;			/* in this run VMs were given places, or are about to be */
+	bool returning;			/* in this run a saved VM that gave way got a place */
+	uint64_t claimant;		/* less important VMs that yield leave it the room */
+	uint32_t claiming_drain;	/* all VMs that yield leave the room to this node's VMs */
 	uint64_t placed_ms;		/* VMs were given their places last */
 	bool place_again;		/* something has changed since */
 	uint64_t place_wake_ms;		/* if not, this is when they are to be placed again */
@@ -237,6 +240,8 @@ bool leader_vm_proposed_lately(struct core *core, const Wire__Vm *vm, struct upd
 /* Proposes the step of the VM as it is now, unless one was proposed just now. */
 void leader_propose_step(struct core *core, const Wire__Vm *vm, Wire__VmStep *step,
 			 struct update *update);
+/* Since when this leader has seen the VM in its phase, and at its try. */
+uint64_t leader_vm_since_ms(struct core *core, const Wire__Vm *vm);
 /* clusterd/core/cluster/leader_stop.c: has a Windows saved whose node cannot wait for its stop. */
 void leader_save_overdue(struct core *core, const Wire__Vm *vm, struct update *update);
 /* The VM is to go on to that phase, on that node; detail: why, or what is against it. */
@@ -260,12 +265,12 @@ void leader_yield_stop(struct core *core, const Wire__Vm *vm, uint64_t for_vm,
 		       struct update *update);
 void leader_yield_save(struct core *core, const Wire__Vm *vm, uint32_t drained,
 		       struct update *update);
-/* Powers off a VM that has been shutting down for that since then, when its time is over. */
-void leader_yield_insist(struct core *core, const Wire__Vm *vm, uint64_t since_ms,
-			 struct update *update);
-/* Why a VM that has given way, and is off since then, may not return yet, for free(); or NULL. */
-char *leader_yield_hold(struct core *core, const Wire__Vm *vm, uint64_t since_ms,
-			struct update *update);
+/* Powers off a VM that is shutting down for that, when its time is over. */
+void leader_yield_insist(struct core *core, const Wire__Vm *vm, struct update *update);
+/* Sets the leader's claimant and claiming_drain. */
+void leader_yield_find_claims(struct core *core, struct update *update);
+/* Why a VM that yields may not be started or restored yet, for free(); or NULL. */
+char *leader_yield_hold(struct core *core, const Wire__Vm *vm, struct update *update);
 
 /* clusterd/core/cluster/leader_stop.c: all VMs are stopped. */
 void leader_stop(struct core *core, struct update *update);

@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/candidates.h"
 #include "clusterd/core/placement/judge.h"
 #include "clusterd/core/placement/needed_files.h"
@@ -717,6 +718,20 @@ static uint64_t *candidates_for_many(const struct state *state, uint64_t ready, 
 	return nodes;
 }
 
+/* A start does not wait for a VM that is busy while another one could give way. */
+static void limit_yielding_to_starts(const struct state *state, struct node_usage *layout)
+{
+	for (size_t v = 0; v < layout->cluster.vms_n; v++) {
+		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, v);
+		struct plan_vm *planned = &layout->vms[v];
+
+		if (yield_is_stopping(vm))
+			planned->leaves = planned->on;
+		else if (planned->yields && planned->on)
+			planned->yields = yield_can_stop(state, vm);
+	}
+}
+
 void place_vms(const struct state *state, const struct loads *loads, uint64_t ready,
 	       const Wire__Vm *const *vms, size_t n, const uint64_t *avoided, const uint32_t *stay,
 	       const bool *overdue, struct placement_request *ret_places,
@@ -732,9 +747,8 @@ void place_vms(const struct state *state, const struct loads *loads, uint64_t re
 
 	node_usage_make(state, loads, NULL, &layout);
 	restart.yields = yielding && layout.has_yielders;
-	for (size_t v = 0; restart.yields && v < layout.cluster.vms_n; v++)
-		if (yield_is_stopping(state_at(state, WIRE__TABLE__TABLE_VM, v)))
-			layout.vms[v].leaves = layout.vms[v].on;
+	if (restart.yields)
+		limit_yielding_to_starts(state, &layout);
 	for (size_t i = 0; i < n; i++) {
 		uint32_t at = node_usage_at(&layout, vms[i]->id);
 		uint64_t mask = candidates && vms[i]->phase == WIRE__VM__PHASE__OFF
@@ -847,7 +861,8 @@ static void limit_yielding_to_drain(const struct state *state, struct node_usage
 			planned->leaves = planned->on & ~plan_bit(to);
 		planned->yields = !planned->leaves && vm->phase == WIRE__VM__PHASE__RUN &&
 				  yield_tries(yielding, vm) < PLACE_YIELD_TRIES &&
-				  yield_can_save(state, vm);
+				  yield_can_save(state, vm) &&
+				  !vm_work_against(state, vm, VM_ASK_DRAIN, 0);
 	}
 }
 

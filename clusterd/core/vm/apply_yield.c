@@ -25,8 +25,7 @@ static const char *stop_for_vm(struct apply *apply, Wire__Vm *vm, const Wire__Yi
 {
 	const Wire__Vm *other = state_vm(apply->state, cause->vm);
 
-	if (!other || !vm_is_to_start(other) ||
-	    vm_work_against(apply->state, vm, VM_ASK_HALT, WORK_STOPPING | WORK_IMAGE_JOB))
+	if (!other || !vm_is_to_start(other) || !yield_can_stop(apply->state, vm))
 		return MSG_VM_STALE;
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_YIELD_STOPS, other->name,
 		       node_name(apply->state, vm->owner));
@@ -57,8 +56,15 @@ static const char *save_for_drain(struct apply *apply, Wire__Vm *vm, const Wire_
 /* The guest has had its time, and then its node has had some to end it. */
 static const char *insist(struct apply *apply, Wire__Vm *vm, bool is_stuck)
 {
+	const Wire__Vm *other = vm->yielded ? state_vm(apply->state, vm->yielded->vm) : NULL;
+
 	if (!yield_is_stopping(vm) || vm->force != is_stuck)
 		return MSG_VM_STALE;
+	if (!is_stuck && (!other || other->wanted == WIRE__VM__WANTED__STOPPED)) {
+		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_YIELD_NEEDLESS);
+		record_message((ProtobufCMessage **)&vm->yielded, NULL);
+		return NULL;
+	}
 	vm->force = true;
 	vm->yielded->is_stuck = is_stuck;
 	if (is_stuck)
@@ -87,7 +93,8 @@ const char *apply_yield_step(struct apply *apply, Wire__Vm *vm, const Wire__VmSt
 
 void apply_yield_settle(Wire__Vm *vm)
 {
-	bool is_leaving = vm->phase == PHASE(STOPPING) || vm->phase == PHASE(SAVING);
+	bool is_leaving = vm->phase == PHASE(SAVING) ||
+			  (vm->phase == PHASE(STOPPING) && (vm->yields || vm->force));
 	bool is_out = (vm->phase == PHASE(OFF) || vm->phase == PHASE(SAVED)) &&
 		      vm->wanted != WIRE__VM__WANTED__STOPPED;
 

@@ -446,7 +446,6 @@ static void wait_for_place(struct core *core, struct drain *drain,
 		drain->busy++;
 }
 
-/* A VM that is busy with something else is asked when that is over. */
 static void ask_to_yield(struct core *core, const struct drain *drain,
 			 const struct place_yield *yield, struct update *update)
 {
@@ -457,8 +456,7 @@ static void ask_to_yield(struct core *core, const struct drain *drain,
 		tries = mem_new(struct place_yield_tries);
 		idmap_put(&core->leader->yielders, vm->id, tries);
 	}
-	if (vm_work_against(core->state, vm, VM_ASK_DRAIN, 0) ||
-	    (tries->n && !leader_lasted(core, tries->last_ms, AGAIN_MS, update)))
+	if (tries->n && !leader_lasted(core, tries->last_ms, AGAIN_MS, update))
 		return;
 	tries->n++;
 	tries->last_ms = core->now_ms;

@@ -45,6 +45,11 @@ static struct watched_vm *watch_vm(struct core *core, const Wire__Vm *vm)
 	return watched;
 }
 
+uint64_t leader_vm_since_ms(struct core *core, const Wire__Vm *vm)
+{
+	return watch_vm(core, vm)->since_ms;
+}
+
 bool leader_vm_proposed_lately(struct core *core, const Wire__Vm *vm, struct update *update)
 {
 	return leader_proposed_lately(core, &watch_vm(core, vm)->proposed_ms, update);
@@ -152,6 +157,7 @@ static bool propose_on(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase ne
 	if (!off_proofs_are_fresh(core, vm, update))
 		return false;
 	leader_step(core, vm, next, node, detail, false, update);
+	core->leader->returning |= vm->yielded && next == WIRE__VM__PHASE__RESTORING;
 	return true;
 }
 
@@ -217,15 +223,9 @@ static void say_held(struct core *core, const Wire__Vm *vm, const char *why, str
 		leader_step(core, vm, vm->phase, 0, why, false, update);
 }
 
-static char *why_yielded_waits(struct core *core, const Wire__Vm *vm, struct update *update)
-{
-	return vm->yielded ? leader_yield_hold(core, vm, watch_vm(core, vm)->since_ms, update)
-			   : NULL;
-}
-
 static bool is_held_by_yielding(struct core *core, const Wire__Vm *vm, struct update *update)
 {
-	_cleanup_(freep) char *why = why_yielded_waits(core, vm, update);
+	_cleanup_(freep) char *why = leader_yield_hold(core, vm, update);
 
 	if (why)
 		say_held(core, vm, why, update);
@@ -508,40 +508,6 @@ static void place_if_due(struct core *core, struct starts *starts, struct update
 	}
 }
 
-/* The most important VM to which others have given way, and whose start has failed; or NULL. */
-static const Wire__Vm *find_retrier(struct core *core, const uint64_t *ids, size_t count,
-				    struct update *update)
-{
-	const Wire__Vm *found = NULL;
-
-	for (size_t i = 0; i < count; i++) {
-		const Wire__Vm *vm = state_vm(core->state, ids[i]);
-		const Wire__Vm *other =
-			vm && vm->yielded ? state_vm(core->state, vm->yielded->vm) : NULL;
-		_cleanup_(freep) char *why = NULL;
-
-		if (!other || !other->tries || other->phase != WIRE__VM__PHASE__OFF ||
-		    (found && node_usage_priority(found) >= node_usage_priority(other)))
-			continue;
-		why = why_yielded_waits(core, vm, update);
-		found = why ? other : found;
-	}
-	return found;
-}
-
-/* Such a VM would take the room during a pause of the other one, and lose it at the next try. */
-static bool leaves_room_to(struct core *core, const Wire__Vm *vm, const Wire__Vm *retrier,
-			   struct update *update)
-{
-	_cleanup_(freep) char *why = NULL;
-
-	if (!retrier || !vm->yields || node_usage_priority(vm) >= node_usage_priority(retrier))
-		return false;
-	why = mem_printf(MSG_YIELD_AWAITS_RETRY, retrier->name);
-	say_held(core, vm, why, update);
-	return true;
-}
-
 static void start_vms(struct core *core, const uint64_t *ids, size_t count, struct update *update)
 {
 	struct starts starts = {
@@ -549,13 +515,11 @@ static void start_vms(struct core *core, const uint64_t *ids, size_t count, stru
 		.avoided = mem_new_array(uint64_t, count),
 		.stays = mem_new_array(uint32_t, count),
 	};
-	const Wire__Vm *retrier = find_retrier(core, ids, count, update);
 
 	for (size_t i = 0; i < count; i++) {
 		const Wire__Vm *vm = state_vm(core->state, ids[i]);
 
-		if (!vm || !wants_start(core, vm, update) ||
-		    leaves_room_to(core, vm, retrier, update))
+		if (!vm || !wants_start(core, vm, update))
 			continue;
 		starts.vms[starts.n] = vm;
 		starts.avoided[starts.n] = nodes_to_avoid(core, vm);
@@ -620,6 +584,9 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	    is_held_by_site(core, vm) || core_awaits_members(core) ||
 	    is_held_by_yielding(core, vm, update))
 		return;
+	/* The room that another VM has just been given is not on record yet. */
+	if (vm->yielded && (core->leader->starting || core->leader->returning))
+		return;
 	for (size_t i = 0; i < 2; i++) {
 		if (!first[i] || (vm->tried_nodes & vm_phase_bit(first[i])))
 			continue;
@@ -654,7 +621,7 @@ static void reconcile_vm(struct core *core, const Wire__Vm *vm, struct update *u
 	if (is_restored(vm))
 		restore_vm(core, vm, update);
 	if (yield_is_stopping(vm))
-		leader_yield_insist(core, vm, watch_vm(core, vm)->since_ms, update);
+		leader_yield_insist(core, vm, update);
 	if (vm->unmanaged || vm->phase != WIRE__VM__PHASE__RUN)
 		return;
 	watched = watch_vm(core, vm);
@@ -744,6 +711,8 @@ void leader_vms(struct core *core, struct update *update)
 	uint64_t *ids = take_vms(core, &n);
 
 	unwatch_removed_vms(core);
+	core->leader->returning = false;
+	leader_yield_find_claims(core, update);
 	start_vms(core, ids, n, update);
 	for (size_t i = 0; i < n; i++) {
 		const Wire__Vm *vm = state_vm(core->state, ids[i]);

@@ -90,6 +90,12 @@ bool *yield_find(const struct state *state, const struct affinity_rules *rules)
 	return yields;
 }
 
+bool yield_can_stop(const struct state *state, const Wire__Vm *vm)
+{
+	return (vm->phase == WIRE__VM__PHASE__RUN || vm->phase == WIRE__VM__PHASE__STOPPING) &&
+	       !vm_work_against(state, vm, VM_ASK_HALT, WORK_STOPPING | WORK_IMAGE_JOB);
+}
+
 bool yield_can_save(const struct state *state, const Wire__Vm *vm)
 {
 	char why[400];

@@ -21,6 +21,8 @@ enum { YIELD_GRACE_S = 30 };
  * yield=yes. The rules may be NULL, and are then read here if they are needed.
  */
 bool *yield_find(const struct state *state, const struct affinity_rules *rules);
+/* Whether it could be shut down at this moment. */
+bool yield_can_stop(const struct state *state, const Wire__Vm *vm);
 /* Whether a drain could save the VM. */
 bool yield_can_save(const struct state *state, const Wire__Vm *vm);
 /* Whether it is being shut down to give way, and its room can be counted on. */

@@ -950,7 +950,7 @@ static void test_shutdown_keeps_partners(void)
 		leaving[i] = (struct evicted_vm){
 			world_vm(world, names[i]), i ? WIRE__VM__DRAIN__LIVE : WIRE__VM__DRAIN__STOP
 		};
-	place_evacuees(state_of(world), NULL, 7, leaving, 3, places);
+	place_evacuees(state_of(world), NULL, 7, leaving, 3, places, NULL);
 	for (size_t i = 0; i < 3; i++)
 		placed += places[i].node != 0;
 	CU_ASSERT_EQUAL(placed, 2);

@@ -221,9 +221,110 @@ static void test_failed_save_ends_the_drain(void)
 	world_free(world);
 }
 
+static unsigned count_on(struct world *world, unsigned node)
+{
+	static const char *const all[] = { "db", "web", "mail", "test1", "test2", "files", "new" };
+	unsigned n = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(all); i++)
+		n += world_vm(world, all[i]) && world_runs(world, all[i]) == node;
+	return n;
+}
+
+/* The node has room for only one of the two saved VMs. */
+static void test_saved_return_one_by_one(void)
+{
+	struct world *world = full_cluster();
+
+	drain(world, "n1", false);
+	world_add_vm(world, "new", LARGE_MIB);
+	SET("db", "owners", "n2");
+	world_settle(world, 10000);
+	drain(world, "n1", true);
+	CU_ASSERT(world_runs(world, "new") == 1 && count_on(world, 1) == 2);
+	CU_ASSERT(is_saved(world, "test1") != is_saved(world, "test2"));
+	world_free(world);
+}
+
+static bool is_saving(struct world *world, const char *vm)
+{
+	return world_vm(world, vm)->phase == WIRE__VM__PHASE__SAVING;
+}
+
+/* The save of a quick migration begins, and hangs. */
+static void begin_saving(struct world *world, const char *vm, unsigned from, unsigned to)
+{
+	world_hang_libvirt(world, from, true);
+	world_move(world, vm, to, WIRE__VM_MOVE__HOW__QUICK);
+	expect_accepted(world);
+	while (!is_saving(world, vm) && world_step(world))
+		continue;
+	CU_ASSERT_FATAL(is_saving(world, vm));
+}
+
+static void test_quick_migration_keeps_its_room(void)
+{
+	struct world *world = full_cluster();
+
+	world_want(world, "files", WIRE__VM__WANTED__STOPPED);
+	world_settle(world, 10000);
+	SET("files", "priority", "low");
+	SET("files", "yield", "yes");
+	SET("files", "prefer", "n3");
+	begin_saving(world, "db", 1, 3);
+	world_want(world, "files", WIRE__VM__WANTED__RUNNING);
+	while (world_step(world))
+		continue;
+	CU_ASSERT(is_saving(world, "db") && !world_runs(world, "files"));
+	world_hang_libvirt(world, 1, false);
+	world_settle(world, 20000);
+	CU_ASSERT(world_runs(world, "db") == 3 && world_runs(world, "files") == 1);
+	world_free(world);
+}
+
+static void test_busy_vm_is_passed_over(void)
+{
+	struct world *world = world_new(3);
+
+	world_raise_level(world, feature_table.max);
+	add_on(world, "db", 1, 3000, false);
+	add_on(world, "test1", 2, LARGE_MIB, true);
+	add_on(world, "test2", 3, LARGE_MIB + 100, true);
+	begin_saving(world, "test1", 2, 3);
+	world_kill_node(world, 1);
+	while (!world_runs(world, "db") && is_saving(world, "test1"))
+		world_tick(world);
+	CU_ASSERT(world_runs(world, "db") == 3 && is_saving(world, "test1"));
+	world_free(world);
+}
+
+static void test_no_needless_power_off(void)
+{
+	for (int is_unset = 0; is_unset < 2; is_unset++) {
+		struct world *world = full_cluster();
+
+		SET("test2", "os", "windows");
+		world_fail_stops(world, "");
+		world_kill_node(world, 1);
+		while (world_vm(world, "test2")->phase != WIRE__VM__PHASE__STOPPING)
+			world_tick(world);
+		if (is_unset)
+			SET("test2", "yield", "no");
+		else
+			world_want(world, "db", WIRE__VM__WANTED__STOPPED);
+		world_settle(world, 60000);
+		CU_ASSERT_EQUAL(world_events(world, 2, MSG_YIELD_FORCED), 0);
+		world_free(world);
+	}
+}
+
 UNIT_MAIN("clusterd/core/vm/yield", { "the level", test_level }, { "a failover", test_failover },
 	  { "a VM that is needed stays", test_needed_vm_stays },
 	  { "a slow guest is powered off", test_slow_guest_is_powered_off },
 	  { "a start that fails", test_failing_start }, { "a start by hand", test_start_by_hand },
 	  { "a drain saves", test_drain_saves }, { "a drain migrates", test_drain_migrates },
-	  { "a failed save ends the drain", test_failed_save_ends_the_drain })
+	  { "a failed save ends the drain", test_failed_save_ends_the_drain },
+	  { "saved VMs return one by one", test_saved_return_one_by_one },
+	  { "a quick migration keeps its room", test_quick_migration_keeps_its_room },
+	  { "a busy VM is passed over", test_busy_vm_is_passed_over },
+	  { "no needless power-off", test_no_needless_power_off })
