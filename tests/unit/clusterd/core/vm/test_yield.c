@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests VMs that give way, in a whole cluster. A node has room for two VMs of LARGE_MIB. */
-#include <stdio.h>
+#include <stdlib.h>
 
+#include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/vm.h"
 #include "messages/yield.h"
@@ -282,19 +283,37 @@ static void test_quick_migration_keeps_its_room(void)
 	world_free(world);
 }
 
+/* How many VMs would give way to a start of db. */
+static size_t count_victims(struct world *world)
+{
+	const struct state *state = core_state(world_core(world, 1));
+	const Wire__Vm *db = state_vm_named(state, "db");
+	struct place_yielding yielding = { 0 };
+	struct placement_request place;
+
+	place_vms(state, NULL, 7, &db, 1, NULL, NULL, NULL, &place, &yielding);
+	free(yielding.vms);
+	return yielding.n;
+}
+
 static void test_busy_vm_is_passed_over(void)
 {
-	struct world *world = world_new(3);
+	struct world *world = full_cluster();
 
-	world_raise_level(world, feature_table.max);
-	add_on(world, "db", 1, 3000, false);
-	add_on(world, "test1", 2, LARGE_MIB, true);
-	add_on(world, "test2", 3, LARGE_MIB + 100, true);
-	begin_saving(world, "test1", 2, 3);
-	world_kill_node(world, 1);
-	while (!world_runs(world, "db") && is_saving(world, "test1"))
-		world_tick(world);
-	CU_ASSERT(world_runs(world, "db") == 3 && is_saving(world, "test1"));
+	world_want(world, "db", WIRE__VM__WANTED__STOPPED);
+	world_want(world, "test2", WIRE__VM__WANTED__STOPPED);
+	world_settle(world, 10000);
+	SET("db", "owners", "n2");
+	SET("test2", "owners", "n2");
+	world_hang_libvirt(world, 2, true);
+	world_want(world, "test2", WIRE__VM__WANTED__RUNNING);
+	while (world_step(world))
+		continue;
+	CU_ASSERT_EQUAL(world_vm(world, "test2")->phase, WIRE__VM__PHASE__STARTING);
+	CU_ASSERT_EQUAL(count_victims(world), 0);
+	world_hang_libvirt(world, 2, false);
+	world_settle(world, 10000);
+	CU_ASSERT_EQUAL(count_victims(world), 1);
 	world_free(world);
 }
 
