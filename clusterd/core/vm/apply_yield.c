@@ -56,10 +56,11 @@ static const char *save_for_drain(struct apply *apply, Wire__Vm *vm, const Wire_
 /* The guest has had its time, and then its node has had some to end it. */
 static const char *insist(struct apply *apply, Wire__Vm *vm, bool is_stuck)
 {
-	const Wire__Vm *other = vm->yielded ? state_vm(apply->state, vm->yielded->vm) : NULL;
+	const Wire__Vm *other;
 
 	if (!yield_is_stopping(vm) || vm->force != is_stuck)
 		return MSG_VM_STALE;
+	other = state_vm(apply->state, vm->yielded->vm);
 	if (!is_stuck && (!other || other->wanted == WIRE__VM__WANTED__STOPPED)) {
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__INFO, vm, MSG_YIELD_NEEDLESS);
 		record_message((ProtobufCMessage **)&vm->yielded, NULL);

@@ -305,13 +305,11 @@ static void test_busy_vm_is_passed_over(void)
 	world_settle(world, 10000);
 	SET("db", "owners", "n2");
 	SET("test2", "owners", "n2");
-	world_hang_libvirt(world, 2, true);
 	world_want(world, "test2", WIRE__VM__WANTED__RUNNING);
-	while (world_step(world))
-		continue;
+	while (state_vm_named(core_state(world_core(world, 1)), "test2")->owner == 0)
+		world_tick(world);
 	CU_ASSERT_EQUAL(world_vm(world, "test2")->phase, WIRE__VM__PHASE__STARTING);
 	CU_ASSERT_EQUAL(count_victims(world), 0);
-	world_hang_libvirt(world, 2, false);
 	world_settle(world, 10000);
 	CU_ASSERT_EQUAL(count_victims(world), 1);
 	world_free(world);
