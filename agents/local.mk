@@ -22,6 +22,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/common/addresses.h \
 	%D%/common/channel.c \
 	%D%/common/channel.h \
+	%D%/common/excerpt.c \
+	%D%/common/excerpt.h \
 	%D%/common/net_links.c \
 	%D%/common/net_links.h \
 	%D%/common/open_vswitch.c \
@@ -42,6 +44,8 @@ noinst_LIBRARIES += %D%/libagents.a
 	%D%/dlm/expel_member.h \
 	%D%/dlm/wake_controld.c \
 	%D%/dlm/wake_controld.h \
+	%D%/fence/bmc_log.c \
+	%D%/fence/bmc_log.h \
 	%D%/fence/call.c \
 	%D%/fence/call.h \
 	%D%/fence/metadata.c \
@@ -261,11 +265,15 @@ pkglibexec_PROGRAMS += %D%/clusterd-agent-fence
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-probe
 %C%_clusterd_agent_probe_SOURCES = %D%/probe/log_part.c %D%/probe/log_part.h %D%/probe/main.c \
-	%D%/probe/host_devices.c %D%/probe/host_devices.h
+	%D%/probe/host_devices.c %D%/probe/host_devices.h %D%/probe/last_words.c %D%/probe/last_words.h \
+	%D%/probe/pstore.c %D%/probe/pstore.h
 %C%_clusterd_agent_probe_LDADD = $(AGENT_LIBS) $(AGENT_EXT)
 unit_tests += tests/unit/agents/probe/test_host_devices
 tests_unit_agents_probe_test_host_devices_SOURCES = tests/unit/agents/probe/test_host_devices.c \
 	%D%/probe/host_devices.c
+unit_tests += tests/unit/agents/probe/test_last_words
+tests_unit_agents_probe_test_last_words_SOURCES = tests/unit/agents/probe/test_last_words.c \
+	%D%/probe/last_words.c %D%/probe/pstore.c
 
 pkglibexec_PROGRAMS += %D%/clusterd-agent-backup
 %C%_clusterd_agent_backup_SOURCES = %D%/backup/main.c
@@ -361,6 +369,7 @@ unit_tests += \
 	tests/unit/agents/vm/test_disk_identity \
 	tests/unit/agents/vm/test_tpm_copies \
 	tests/unit/agents/dlm/test_ask_daemon \
+	tests/unit/agents/fence/test_bmc_log \
 	tests/unit/agents/fence/test_call \
 	tests/unit/agents/hook/test_ask_daemon \
 	tests/unit/agents/hook/test_monitor_link \

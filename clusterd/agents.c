@@ -438,7 +438,8 @@ static void start_standby(struct agents *agents, uint64_t id, uint32_t deadline_
 static bool give_to_standby(struct agents *agents, uint64_t id, uint32_t deadline_ms,
 			    const Wire__AgentRequest *request)
 {
-	struct fence *fence = request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE
+	struct fence *fence = request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE &&
+					      !request->fence->inquiry
 				      ? find_standby(agents, request->fence->node_name)
 				      : NULL;
 

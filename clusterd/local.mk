@@ -180,6 +180,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view/disk_work.c \
 	%D%/control/view/disk_work.h \
 	%D%/control/view/event.c \
+	%D%/control/view/incident_story.c \
+	%D%/control/view/incident_story.h \
 	%D%/control/view/fence.c \
 	%D%/control/view/backup.c \
 	%D%/control/view/backup.h \

@@ -80,6 +80,24 @@ const struct check checks[] = {
 		.judge = judge_trouble, .finding = "hardware-watched", .level = CHECK_WARN,
 	},
 	{
+		.id = "system.pstore",
+		.title = "each node would keep the last words of its kernel",
+		.why = "A panic never reaches the journal, so without pstore an incident cannot "
+		       "say why the node died.",
+		.remedy = "On a UEFI machine run modprobe efi_pstore; on others enable ERST (WHEA) "
+			  "in the firmware, or set up ramoops. With kdump, boot with "
+			  "crash_kexec_post_notifiers=1.",
+		.judge = judge_trouble, .finding = "pstore", .level = CHECK_WARN,
+	},
+	{
+		.id = "system.journal",
+		.title = "each node keeps its journal across a reboot",
+		.why = "An incident quotes the end of the journal of the boot that died.",
+		.remedy = "Set Storage=persistent in /etc/systemd/journald.conf, and run systemctl "
+			  "restart systemd-journald and journalctl --flush.",
+		.judge = judge_trouble, .finding = "journal", .level = CHECK_WARN,
+	},
+	{
 		.id = "system.swap",
 		.title = "no node is short of memory",
 		.why = "VMs whose memory is swapped out stall for seconds, and so do their "

@@ -20,6 +20,7 @@
 
 #include "agents/common/serve.h"
 #include "agents/common/subreaper.h"
+#include "agents/fence/bmc_log.h"
 #include "agents/fence/call.h"
 #include "base/cleanup.h"
 #include "wire/message.h"
@@ -76,6 +77,15 @@ static bool is_stand_by(const Wire__AgentRequest *request)
 	       request->fence->action == WIRE__FENCE_CALL__ACTION__STAND_BY;
 }
 
+static Wire__AgentReply *read_event_log(const Wire__FenceCall *call, const int stop_fds[2])
+{
+	Wire__AgentReply *reply = wire_new(&wire__agent_reply__descriptor);
+
+	reply->found = wire_new(&wire__inquiry_report__descriptor);
+	reply->found->bmc_log = bmc_log_read(call, stop_fds);
+	return reply;
+}
+
 DEFINE_CLEANUP(struct fence_standby *, fence_standby_free);
 
 static int fence_request_serve(struct channel *channel, int signals)
@@ -98,7 +108,10 @@ static int fence_request_serve(struct channel *channel, int signals)
 	if (r < 0)
 		return r;
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_FENCE) {
-		reply = fence_call_with(standby, request->fence, stop_fds);
+		reply = request->fence->action == WIRE__FENCE_CALL__ACTION__EVENT_LOG &&
+					request->fence->inquiry
+				? read_event_log(request->fence, stop_fds)
+				: fence_call_with(standby, request->fence, stop_fds);
 		fence_standby_free(steal_ptr(standby));
 		/*
 		 * No leftover process may switch a node off when this call has been answered: a

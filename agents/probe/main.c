@@ -2,8 +2,8 @@
 /*
  * clusterd-agent-probe --state-dir DIR: looks once into what the daemon asks for on descriptor 3,
  * what this node is or how it reaches the others, whether two names are one disk here, or what a
- * log or the header of an image says, or whether a definition could start, reports it, and ends.
- * With --tell it writes its findings to stdout, for people.
+ * log or the header of an image says, whether a definition could start, or how an earlier boot
+ * ended, reports it, and ends. With --tell it writes its findings to stdout, for people.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -15,6 +15,7 @@
 #include "agents/common/addresses.h"
 #include "agents/common/serve.h"
 #include "agents/probe/host_devices.h"
+#include "agents/probe/last_words.h"
 #include "agents/probe/log_part.h"
 #include "agents/vm/definition_trial.h"
 #include "agents/vm/image_headers.h"
@@ -153,6 +154,7 @@ static void probes_run(const struct probe_place *place, const Wire__Survey *surv
 		probe_adapters(place, findings);
 		probe_bridges(place, findings);
 		probe_power(place, findings);
+		probe_crash_logs(place, findings);
 		probe_disk(place, findings);
 		probe_logins(place, findings);
 	}
@@ -215,6 +217,15 @@ static int answer_trial(struct channel *channel, uint64_t id, const Wire__Trial 
 	return channel_send(channel, FRAME_AGENT_REPLY, id, &reply.base);
 }
 
+static int answer_inquiry(struct channel *channel, uint64_t id, const Wire__Inquiry *request)
+{
+	_cleanup_(wire_freep) Wire__AgentReply *reply = wire_new(&wire__agent_reply__descriptor);
+
+	reply->found = wire_new(&wire__inquiry_report__descriptor);
+	reply->found->last_words = last_words_read("", request);
+	return channel_send(channel, FRAME_AGENT_REPLY, id, &reply->base);
+}
+
 /* The daemon ends this process when it has all the answers that it needs. */
 static int probe_request_answer(struct channel *channel, uint64_t id,
 				const Wire__AgentRequest *request, void *context)
@@ -229,6 +240,8 @@ static int probe_request_answer(struct channel *channel, uint64_t id,
 		return answer_same_disk(channel, id, request->same_disk);
 	if (request->body_case == WIRE__AGENT_REQUEST__BODY_TRIAL)
 		return answer_trial(channel, id, request->trial);
+	if (request->body_case == WIRE__AGENT_REQUEST__BODY_INQUIRY)
+		return answer_inquiry(channel, id, request->inquiry);
 	if (request->body_case != WIRE__AGENT_REQUEST__BODY_SURVEY)
 		return 0;
 	if (survey->subject == WIRE__SURVEY__SUBJECT__HOST)

@@ -8,6 +8,7 @@
 #include "clusterctl/report/change.h"
 #include "clusterctl/report/show.h"
 #include "clusterctl/report/show_outage.h"
+#include "wire/utf8.h"
 
 #include <stdarg.h>
 
@@ -297,6 +298,49 @@ static void line_of_outage(struct table *table, const json_t *incident, const js
 		show_linef(table, "", "LATE for its back=%" JSON_INTEGER_FORMAT "s", back_s);
 }
 
+static void print_lines(const json_t *lines)
+{
+	const json_t *line;
+	size_t i;
+
+	json_array_foreach(lines, i, line) {
+		_cleanup_(freep) char *text = mem_strdup(json_string_value(line) ?: "");
+
+		wire_text_line(text);
+		printf("  %s\n", text);
+	}
+}
+
+static void print_excerpt(const char *title, const json_t *excerpt, bool is_dropped)
+{
+	const json_t *lines = json_object_get(excerpt, "lines");
+	const char *why = field_text(excerpt, "why");
+
+	printf("\n%s:%s%s\n", title, json_array_size(lines) ? "" : " ",
+	       json_array_size(lines) ? "" : *why ? why : is_dropped ? "no longer kept" : "none");
+	print_lines(lines);
+}
+
+static void print_findings(const json_t *incident)
+{
+	const json_t *shorter = json_object_get(incident, "shorter");
+	const json_t *words = json_object_get(incident, "last_words");
+	const json_t *log = json_object_get(incident, "bmc_log");
+
+	if (json_array_size(shorter))
+		printf("\nWhat would have made it shorter:\n");
+	print_lines(shorter);
+	if (json_is_object(log))
+		printf("\nBMC: %s\n", field_text(log, "text"));
+	print_lines(json_object_get(json_object_get(log, "entries"), "lines"));
+	if (!json_is_object(words))
+		return;
+	print_excerpt("The kernel's last words", json_object_get(words, "pstore"),
+		      field_true(words, "dropped"));
+	print_excerpt("The end of the journal", json_object_get(words, "journal"),
+		      field_true(words, "dropped"));
+}
+
 static void print_incident(struct ctl *ctl, const json_t *incident)
 {
 	_cleanup_(table_freep) struct table *head = table_new_plain(2);
@@ -312,6 +356,8 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 	show_line(head, is_down(incident) || is_storage(incident) ? "since" : "lost",
 		  show_time(time, field_number(incident, "lost_ms")));
 	show_line(head, "verdict", verdict_of(incident));
+	show_line(head, "cause", field_text(incident, "cause"));
+	show_line(head, "proof", field_text(incident, "proven"));
 	show_line(head, "now", field_text(incident, "why"));
 	if (*who)
 		show_linef(head, "power-off", "%s by %s", field_text(incident, "answer"), who);
@@ -342,6 +388,7 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 	table_write(vms, stdout, ctl->colour);
 	if (field_number(incident, "vms_more"))
 		printf("… and %" JSON_INTEGER_FORMAT " more\n", field_number(incident, "vms_more"));
+	print_findings(incident);
 }
 
 int cmd_incident_show(struct ctl *ctl, const struct cli_call *call)

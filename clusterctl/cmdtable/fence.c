@@ -144,9 +144,9 @@ static const struct cli_command commands[] = {
 		.args = { { "ID", CLI_INCIDENT, CLI_OPTIONAL } },
 		.run = cmd_incident_show,
 		.brief = "show what was done about a failed node",
-		.help = "Shows an incident, by default the latest: how the cluster tried to prove "
-			"that the node was off, the outcome, and where and when each VM was "
-			"restarted.",
+		.help = "Shows an incident, by default the latest: why the node died, how the "
+			"cluster proved that it was off, each VM's outage and forecast, and what "
+			"would have made it shorter.",
 		.example = "  clusterctl incident show 3",
 	},
 	{

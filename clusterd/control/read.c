@@ -114,7 +114,8 @@ static void leave_out(json_t *item, const char *field)
 
 size_t read_make_fit(const struct read_request *reading, json_t *item)
 {
-	static const char *const first[] = { "xml", "live", "essence", "facts", "marks", "vms" };
+	static const char *const first[] = { "xml", "live", "essence", "facts", "marks",
+					     "last_words", "vms" };
 	size_t size, turns = ARRAY_SIZE(first) + json_object_size(item);
 
 	words_show(item);

@@ -120,6 +120,7 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_OBJECTIONS] = apply_objections,
 	[WIRE__COMMAND__BODY_DISK_FAILURE] = apply_disk_failure,
 	[WIRE__COMMAND__BODY_DEVICE_CHECK] = apply_device_check,
+	[WIRE__COMMAND__BODY_INQUIRY_REPORT] = apply_inquiry_report,
 	[WIRE__COMMAND__BODY_PROOF_SET] = apply_proof_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SET] = apply_self_fence_set,
 	[WIRE__COMMAND__BODY_SELF_FENCE_SILENT] = apply_self_fence_silent,

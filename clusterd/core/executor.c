@@ -29,6 +29,7 @@ void executor_free(struct executor *executor)
 	idmap_free(&executor->vms, exec_free);
 	idmap_free(&executor->fences, exec_fence_free);
 	idmap_free(&executor->device_checks.devices, free);
+	exec_inquiry_free(executor);
 	idmap_free(&executor->leftovers, exec_stale_image_free);
 	idmap_free(&executor->volumes, exec_volume_free);
 	exec_watch_free(executor);
@@ -349,7 +350,8 @@ void executor_reply(struct core *core, uint64_t ask, const Wire__AgentReply *rep
 	} else if (!exec_ring_reply(core, ask, reply) && !exec_baseline_reply(core, ask, reply) &&
 		   !vm_reply(core, ask, reply) && !exec_stale_image_reply(core, ask, reply) &&
 		   !exec_backup_reply(core, ask, reply) && !exec_peers_reply(core, ask, reply) &&
-		   !exec_device_check_reply(core, ask, reply))
+		   !exec_device_check_reply(core, ask, reply) &&
+		   !exec_inquiry_reply(core, ask, reply))
 		fence_reply(core, ask, reply);
 }
 
@@ -458,6 +460,7 @@ static void rest_without_part(struct core *core, struct update *update)
 {
 	exec_end_fences(core, update);
 	exec_end_device_checks(core, update);
+	exec_end_inquiry(core, update);
 	exec_drop_ended_session(core, update);
 	reconcile_queue_rest(core, RECONCILER_VOLUMES);
 	reconcile_queue_rest(core, RECONCILER_BEATS);
@@ -494,6 +497,7 @@ void executor_run(struct core *core, struct update *update)
 		return;
 	}
 	exec_run_device_checks(core, update);
+	exec_run_inquiry(core, update);
 	exec_run_fences(core, update);
 	exec_run_volumes(core, update);
 	exec_run_self_fence(core, update);

@@ -199,6 +199,16 @@ struct device_checks {
 	uint64_t said_ms, said_epoch;	/* of the last finding that was proposed */
 };
 
+/* One question of an inquiry (clusterd/core/fencing/inquiry.h), from its ask to its record. */
+struct inquiry_task {
+	uint64_t incident;		/* 0: nothing is due */
+	uint64_t ask, due_ms;		/* ask 0: none is under way, and the next begins then */
+	unsigned misses;		/* asks that brought nothing */
+	bool is_second;			/* the BMC was asked before, in vain */
+	Wire__InquiryReport *found;	/* NULL: nothing yet */
+	uint64_t said_ms, said_epoch;
+};
+
 /* The stale images that this node removes from a volume, one file after the other. */
 struct stale_image_task {
 	uint64_t volume, ask;		/* ask 0: nothing is under way */
@@ -291,6 +301,7 @@ struct executor {
 	uint64_t denied_ms, denied_epoch; /* when this node last said that it is not off */
 	struct idmap fences;		/* by operation: struct fence_duty */
 	struct device_checks device_checks;
+	struct inquiry_task last_words, bmc_log;
 	struct idmap leftovers;		/* by volume: struct leftover_duty */
 	struct idmap volumes;		/* by volume: struct volume_duty */
 	uint64_t grown_ms;		/* when one of them was seen to have grown; 0 = never */
@@ -351,9 +362,20 @@ void exec_fence_free(void *value);
 Wire__AgentReply *exec_fence_answer(const Wire__AgentReply *reply);
 void exec_fence_renewed(const struct core *core, struct fence_task *task,
 			const Wire__AgentReply *reply);
+/* clusterd/core/fencing/exec_inquiry.c: finds out why a node died. */
+void exec_run_inquiry(struct core *core, struct update *update);
+void exec_end_inquiry(struct core *core, struct update *update);
+void exec_inquiry_free(struct executor *executor);
+/* A node has gone silent, and its fence device may be needed. */
+void exec_inquiry_yield(struct core *core, struct update *update);
+/* False: that ask is not an inquiry's. */
+bool exec_inquiry_reply(struct core *core, uint64_t ask, const Wire__AgentReply *reply);
+
 /* clusterd/core/fencing/exec_device_check.c: finds a fence device that has stopped working. */
 void exec_run_device_checks(struct core *core, struct update *update);
 void exec_end_device_checks(struct core *core, struct update *update);
+/* Whether that node takes part, and has the key to the device's secret. */
+bool exec_can_call(const struct core *core, const Wire__Fence *fence, uint32_t id);
 /* This node stands by for a fencing, and a check would use up the agent that waits for it. */
 void exec_device_checks_yield(struct core *core, struct update *update);
 /* False: the ask was none of these. */

@@ -184,6 +184,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/fencing/apply_disarm.c \
 	%D%/fencing/apply_fence.c \
 	%D%/fencing/apply_incident.c \
+	%D%/fencing/apply_inquiry.c \
 	%D%/fencing/apply_isolation.c \
 	%D%/fencing/apply_power_test.c \
 	%D%/fencing/apply_quarantine.c \
@@ -194,9 +195,12 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/fencing/exec_device_check.c \
 	%D%/fencing/exec_fence.c \
 	%D%/fencing/exec_heartbeat.c \
+	%D%/fencing/exec_inquiry.c \
 	%D%/fencing/exec_self_fence.c \
 	%D%/fencing/incident.c \
 	%D%/fencing/incident.h \
+	%D%/fencing/inquiry.c \
+	%D%/fencing/inquiry.h \
 	%D%/fencing/isolation.h \
 	%D%/fencing/leader_disarm.c \
 	%D%/fencing/leader_fence.c \
@@ -449,6 +453,8 @@ unit_tests += tests/unit/clusterd/core/volume/test_volume_cluster
 tests_unit_clusterd_core_volume_test_volume_cluster_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/fencing/test_incident
 tests_unit_clusterd_core_fencing_test_incident_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/fencing/test_inquiry
+tests_unit_clusterd_core_fencing_test_inquiry_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/fencing/test_isolation
 tests_unit_clusterd_core_fencing_test_isolation_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/fencing/test_quarantine

@@ -7,6 +7,8 @@
 
 noinst_LIBRARIES += %D%/libfence.a
 %C%_libfence_a_SOURCES = \
+	%D%/ipmi_agent.c \
+	%D%/ipmi_agent.h \
 	%D%/lease.c \
 	%D%/lease.h \
 	%D%/unsafe_param.c \

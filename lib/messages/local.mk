@@ -11,6 +11,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/begin.def \
 	%D%/carry.def \
 	%D%/carry.h \
+	%D%/cause.def \
+	%D%/cause.h \
 	%D%/cluster.def \
 	%D%/cluster.h \
 	%D%/arbiter.def \

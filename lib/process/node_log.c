@@ -96,6 +96,26 @@ static size_t count_entries(const struct buf *text)
 	return n;
 }
 
+static void add_window(const struct node_log_query *query, struct argv *argv)
+{
+	argv_addf(argv, "--lines=%d", NODE_LOG_ENTRIES_MAX);
+	argv_addf(argv, "--since=@%" PRIu64, query->since_ms / 1000);
+	argv_addf(argv, "--until=@%" PRIu64 ".%03" PRIu64, query->until_ms / 1000,
+		  query->until_ms % 1000);
+}
+
+/* The journal has the kernel's boot id without its dashes. */
+static void add_boot(const char *boot, struct argv *argv)
+{
+	_cleanup_(buf_free) struct buf id = { 0 };
+
+	for (const char *c = boot; *c; c++)
+		if (*c != '-')
+			buf_append_byte(&id, (uint8_t)*c);
+	argv_addf(argv, "--lines=%d", NODE_LOG_BOOT_ENTRIES);
+	argv_addf(argv, "_BOOT_ID=%s", buf_str(&id));
+}
+
 /* Only with --reverse do all versions of journalctl apply --lines to the end of a window. */
 static bool read_journal(const struct node_log_query *query, const struct journal *journal,
 			 struct buf *raw, struct node_log *log)
@@ -107,10 +127,10 @@ static bool read_journal(const struct node_log_query *query, const struct journa
 	begin_command(query, "journalctl", &argv);
 	argv_add_all(&argv, "--no-pager", "--quiet", "--utc", "--output=short-iso-precise",
 		     "--priority=info", "--reverse", NULL);
-	argv_addf(&argv, "--lines=%d", NODE_LOG_ENTRIES_MAX);
-	argv_addf(&argv, "--since=@%" PRIu64, query->since_ms / 1000);
-	argv_addf(&argv, "--until=@%" PRIu64 ".%03" PRIu64, query->until_ms / 1000,
-		  query->until_ms % 1000);
+	if (query->boot)
+		add_boot(query->boot, &argv);
+	else
+		add_window(query, &argv);
 	for (const char *const *match = journal->matches; *match; match++)
 		argv_add(&argv, *match);
 	r = run_command(&argv, query->timeout_ms, &result);
@@ -315,6 +335,8 @@ static void read_system(const struct node_log_query *query, struct buf *raw)
 
 static bool read_source(const struct node_log_query *query, struct buf *raw, struct node_log *log)
 {
+	if (query->boot)
+		return read_journal(query, &(const struct journal){ 0 }, raw, log);
 	for (size_t i = 0; i < ARRAY_SIZE(journals); i++)
 		if (strcmp(query->source, journals[i].source) == 0)
 			return read_journal(query, &journals[i], raw, log);

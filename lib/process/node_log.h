@@ -15,6 +15,7 @@
 enum {
 	NODE_LOG_BYTES_MAX = 4 << 20,
 	NODE_LOG_ENTRIES_MAX = 20000,
+	NODE_LOG_BOOT_ENTRIES = 1000,
 };
 
 /* In the directory under /run: what the hardware watch's programs have printed last. */
@@ -32,6 +33,8 @@ struct node_log_query {
 	uint64_t since_ms, until_ms;	/* dates */
 	uint64_t timeout_ms;
 	const char *root;		/* above /etc, /usr and /var, for tests; NULL: none */
+	/* With a boot id, the log is the end of that boot's journal, whatever its dates. */
+	const char *boot;
 };
 
 struct node_log {

@@ -495,6 +495,12 @@ static void tell_of_half_dead_nodes(void)
 	ask("{'disk_failure': {}}");
 	ask("{'device_check': {'device': 1, 'silent': true}}");
 	ask("{'device_check': {'device': 1}}");
+	ask("{'grant_set': {}}");
+	ask("{'acknowledgement_set': {}}");
+	world_kill_node(test.world, 3);
+	pass(60000);
+	world_start_node(test.world, 3);
+	pass(60000);
 }
 
 static void tell_story(void)
@@ -639,6 +645,7 @@ static void check_kinds(void)
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
 
 		if (field->id < WIRE__COMMAND__BODY_NOOP ||
+		    field->label == PROTOBUF_C_LABEL_REPEATED ||
 		    field->id == WIRE__COMMAND__BODY_GENESIS ||
 		    field->id == WIRE__COMMAND__BODY_FORCE)
 			continue;

@@ -23,6 +23,8 @@ static void take_fence(struct world *world, size_t n)
 
 static void cancel_fence(struct world *world, unsigned node, uint64_t ask)
 {
+	if (world->log_ask[node] == ask)
+		world->log_ask[node] = 0;
 	for (size_t i = world->fences_n; i-- > 0;)
 		if (world->fences[i].node == node && world->fences[i].ask == ask) {
 			char line[80];
@@ -216,7 +218,9 @@ static void carry_out(struct world *world, unsigned node, struct update *update)
 		world_peer_end(node, update->cancels[i]);
 	}
 	for (size_t i = 0; i < update->asks_n; i++) {
-		if (update->asks[i].agent == AGENT_FENCE)
+		if (update->asks[i].agent == AGENT_FENCE && update->asks[i].request->fence->inquiry)
+			world->log_ask[node] = update->asks[i].id;
+		else if (update->asks[i].agent == AGENT_FENCE)
 			fence_later(world, node, &update->asks[i]);
 		else if (update->asks[i].agent == AGENT_RING)
 			world_ring_ask(world, node, &update->asks[i]);

@@ -72,6 +72,11 @@ struct world {
 	uint64_t ring_ask[WORLD_NODES + 1]; /* by node; 0: nothing was asked for */
 	Wire__RingOrder *ring_order[WORLD_NODES + 1];
 	uint64_t probe_ask[WORLD_NODES + 1]; /* the same, whether it is set up as it was */
+	bool probe_inquires[WORLD_NODES + 1]; /* that ask is for last words */
+	uint64_t log_ask[WORLD_NODES + 1];   /* for a BMC's event log, which a test answers */
+	const Wire__LastWords *last_words;   /* that every boot leaves; NULL: it leaves none */
+	bool inquiry_fails;
+	unsigned inquiries;
 	struct buf story, told;
 	Wire__Verdict *verdict;
 	Wire__Verdict *marked_verdict;

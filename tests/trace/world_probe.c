@@ -12,6 +12,21 @@ void world_set_up(struct world *world, unsigned node, const char *corosync)
 void world_probe_ask(struct world *world, unsigned node, const struct ask *ask)
 {
 	world->probe_ask[node] = ask->id;
+	world->probe_inquires[node] = ask->request->body_case == WIRE__AGENT_REQUEST__BODY_INQUIRY;
+}
+
+static void tell_last_words(struct world *world, unsigned node, uint64_t ask)
+{
+	Wire__AgentReply reply = WIRE__AGENT_REPLY__INIT;
+	Wire__InquiryReport found = WIRE__INQUIRY_REPORT__INIT;
+	Wire__LastWords none = WIRE__LAST_WORDS__INIT;
+	Wire__Excerpt empty = WIRE__EXCERPT__INIT;
+
+	none.pstore = none.journal = &empty;
+	found.last_words = world->last_words ? (Wire__LastWords *)world->last_words : &none;
+	reply.found = world->inquiry_fails ? NULL : &found;
+	world->inquiries++;
+	world_reply(world, node, ask, &reply);
 }
 
 static void act(struct world *world, unsigned node, uint64_t ask)
@@ -38,7 +53,9 @@ bool world_probe_act(struct world *world)
 		if (!ask)
 			continue;
 		world->probe_ask[n] = 0;
-		if (world->machines[n].core)
+		if (world->machines[n].core && world->probe_inquires[n])
+			tell_last_words(world, n, ask);
+		else if (world->machines[n].core)
 			act(world, n, ask);
 		return true;
 	}

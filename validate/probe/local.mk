@@ -8,6 +8,7 @@ noinst_LIBRARIES += %D%/libprobe.a
 %C%_libprobe_a_SOURCES = \
 	%D%/adapter.c \
 	%D%/address.h \
+	%D%/crash_logs.c \
 	%D%/directory.c \
 	%D%/directory.h \
 	%D%/disk.c \

@@ -25,6 +25,10 @@ struct probe_place {
 void probe_system(const struct probe_place *place, struct findings *findings);
 void probe_hardware(const struct probe_place *place, struct findings *findings);
 void probe_adapters(const struct probe_place *place, struct findings *findings);
+/* Whether this node would keep the last words of its kernel, and the end of its journal. */
+void probe_crash_logs(const struct probe_place *place, struct findings *findings);
+/* Why a panic leaves no record that can be read here, for people; NULL: it leaves one. */
+const char *probe_why_no_pstore(const char *root);
 /* By what its power can be switched: the addresses of its BMC, and its uuid. */
 void probe_power(const struct probe_place *place, struct findings *findings);
 /* One of them, from what ipmitool says of a channel; false: that has none. For tests. */

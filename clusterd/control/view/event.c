@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "clusterd/control/view/incident_story.h"
 #include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/volume.h"
@@ -160,6 +161,18 @@ static const struct view_field incident_fields[] = {
 	{ "notice_ms", NUMBER,
 	  "how long before `lost_ms` the failure was, as computed from the timeouts; 0: unknown" },
 	{ "reason", TEXT, "what caused it" },
+	{ "cause", TEXT,
+	  "why the node died, as far as that is known; `\"\"`: it is not looked into",
+	  incident_story_cause },
+	{ "ordered", BOOLEAN, "the cluster had ordered the node's power-off before it was lost" },
+	{ "last_words", OBJECT, "what the node's last boot left behind; null: not read",
+	  .of = &view_last_words },
+	{ "bmc_log", OBJECT, "what the node's BMC has logged; null: not read",
+	  .of = &view_bmc_log },
+	{ "proven", TEXT, "what proved that the node's VMs no longer ran; `\"\"`: nothing did",
+	  incident_story_proven },
+	{ "shorter", TEXTS, "the large parts of the longest outage, each with a remedy",
+	  incident_story_shorter },
 	{ "why", TEXT, "the reason for the node's present state, while the incident is open",
 	  view_incident_why },
 	{ "over", BOOLEAN,

@@ -111,6 +111,8 @@ static void new_kernel(struct apply *apply, Wire__Node *node)
 		apply_proof(apply, &(struct proof){ PROOF_BOOT, id });
 		apply_volumes_boot(apply, id);
 	}
+	if (apply_has(apply, FEATURE_INQUIRY))
+		node->booted_ms = apply->command->time_ms;
 	/* Facts from before it went down say nothing about what it has now. */
 	if (node->facts) {
 		node->facts->agent_ok = false;

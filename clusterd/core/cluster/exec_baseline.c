@@ -109,7 +109,8 @@ static void baseline_poll(struct core *core, const Wire__Measure *measure, struc
 {
 	uint64_t due_ms = core->executor->measure.looked_ms + baseline_pause_ms(core, measure);
 
-	if (!knows_itself(core))
+	/* The daemon runs one probe at a time. */
+	if (!knows_itself(core) || core->executor->last_words.ask)
 		return;
 	if (core->now_ms >= due_ms)
 		baseline_ask_probe(core, update);

@@ -160,8 +160,21 @@ static uint64_t stranded_since_ms(const struct apply *apply, const Wire__Node *n
 	return loss ? loss->clock_ms : 0;
 }
 
-void apply_incident_begin(struct apply *apply, const Wire__Node *node, const char *reason,
-			  uint64_t missing_ms)
+/* The record still has the node's state before it was lost. */
+static void begin_inquiry(const struct apply *apply, Wire__Incident *incident, bool was_ordered)
+{
+	const Wire__Node *node = state_node(apply->state, incident->node);
+
+	if (!apply_has(apply, FEATURE_INQUIRY))
+		return;
+	wire_set(&incident->boot, node->kernel_boot_id);
+	incident->booted_ms = node->booted_ms ?: node->since_ms;
+	incident->ordered = was_ordered;
+}
+
+/* is_away: the node did not fail now, but stays away after a test or was found off by a call. */
+static void begin_loss(struct apply *apply, const Wire__Node *node, const char *reason,
+		       uint64_t missing_ms, bool is_away)
 {
 	uint64_t stranded_ms = stranded_since_ms(apply, node);
 	_cleanup_(freep) char *order = apply_ordered_off_reason(apply, node);
@@ -187,7 +200,15 @@ void apply_incident_begin(struct apply *apply, const Wire__Node *node, const cha
 			    node->shut_down ||
 			    state_node(apply->state, (uint32_t)node->id)->state ==
 				    WIRE__NODE__STATE__LEFT;
+	if (!is_away)
+		begin_inquiry(apply, incident, order || stranded_ms);
 	incident_store_new(apply, incident);
+}
+
+void apply_incident_begin(struct apply *apply, const Wire__Node *node, const char *reason,
+			  uint64_t missing_ms)
+{
+	begin_loss(apply, node, reason, missing_ms, false);
 }
 
 void apply_node_down(struct apply *apply)
@@ -428,7 +449,7 @@ static void note_on(struct apply *apply, uint32_t node)
 
 void apply_incident_away(struct apply *apply, const Wire__Node *node, const char *text, bool on)
 {
-	apply_incident_begin(apply, node, text, 0);
+	begin_loss(apply, node, text, 0, true);
 	if (node->state != WIRE__NODE__STATE__OFF)
 		return;
 	apply_incident_end(apply, (uint32_t)node->id, WIRE__INCIDENT__END__OFF, text);

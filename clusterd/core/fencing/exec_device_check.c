@@ -44,7 +44,7 @@ static bool is_checkable(const struct core *core, const Wire__FenceTarget *targe
 	       !target->unswitched_ms;
 }
 
-static bool can_call(const struct core *core, const Wire__Fence *fence, uint32_t id)
+bool exec_can_call(const struct core *core, const Wire__Fence *fence, uint32_t id)
 {
 	const Wire__Node *node = leader_acts(core, id) ? state_node(core->state, id) : NULL;
 
@@ -61,7 +61,7 @@ static uint32_t caller_for(const struct core *core, const Wire__Fence *fence, ui
 	uint32_t witness = 0;
 
 	for (uint32_t next = node % 64 + 1; next != node; next = next % 64 + 1) {
-		if (next == except || !can_call(core, fence, next))
+		if (next == except || !exec_can_call(core, fence, next))
 			continue;
 		if (!state_node(core->state, next)->witness)
 			return next;

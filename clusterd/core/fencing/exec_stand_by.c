@@ -29,6 +29,8 @@ static bool is_calling(const struct core *core)
 
 void exec_stand_by(struct core *core, uint64_t silent, struct update *update)
 {
+	if (silent & core->standing.ring)
+		exec_inquiry_yield(core, update);
 	if (!core->standing.open || !would_call_first(core, silent) || is_calling(core) ||
 	    core_disarmed_ms(core))
 		return;

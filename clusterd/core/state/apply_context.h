@@ -64,7 +64,7 @@ apply_fn apply_feature_raise;
 apply_fn apply_voters_set, apply_node_add, apply_node_remove, apply_node_dead;
 apply_fn apply_node_drain, apply_drain_end, apply_node_resume;
 apply_fn apply_cluster_stop, apply_cluster_start, apply_cluster_disarm, apply_cluster_arm;
-apply_fn apply_incident_answer;
+apply_fn apply_incident_answer, apply_inquiry_report;
 apply_fn apply_node_pulse, apply_quarantine_end, apply_node_down;
 apply_fn apply_node_rehearse, apply_rehearsal_step;
 apply_fn apply_validation_keep, apply_measure_report, apply_soak_step;

@@ -122,6 +122,7 @@ enum feature {
 	FEATURE_PARTNER_RETRIES = 4,	/* a given-up VM is tried on the next node of its group */
 	FEATURE_CPU_REMEMBERED = 4,	/* a guest still needs CPU features that its node lost */
 	FEATURE_INCIDENT_PROOF = 4,	/* an incident names a proof that is no power-off */
+	FEATURE_INQUIRY = 4,		/* an incident has last words, and the BMC's event log */
 	FEATURE_HARDWARE_PARTS = 4,	/* nodes say which parts of their hardware they watch */
 	FEATURE_SLOWDOWN = 4,		/* a busy guest is slowed down so that it can migrate */
 	FEATURE_STOP_WINS = 4,		/* a VM that was just told to stay off is not given up */

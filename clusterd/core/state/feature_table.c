@@ -261,6 +261,13 @@ static const struct feature_field fields[] = {
 	{ &wire__needs__descriptor, 830, FEATURE_GUEST_PORTS },
 	{ &wire__incident__descriptor, 640, FEATURE_INCIDENT_PROOF },
 	{ &wire__incident__descriptor, 641, FEATURE_INCIDENT_PROOF },
+	{ &wire__incident__descriptor, 880, FEATURE_INQUIRY },
+	{ &wire__incident__descriptor, 881, FEATURE_INQUIRY },
+	{ &wire__incident__descriptor, 882, FEATURE_INQUIRY },
+	{ &wire__incident__descriptor, 883, FEATURE_INQUIRY },
+	{ &wire__incident__descriptor, 884, FEATURE_INQUIRY },
+	{ &wire__node__descriptor, 880, FEATURE_INQUIRY },
+	{ &wire__command__descriptor, 880, FEATURE_INQUIRY },
 	FEATURE_MORE_FIELDS
 };
 static const struct feature_value values[] = {

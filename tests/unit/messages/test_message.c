@@ -12,6 +12,7 @@
 #include "messages/audit.h"
 #include "messages/backup.h"
 #include "messages/carry.h"
+#include "messages/cause.h"
 #include "messages/cluster.h"
 #include "messages/device_call.h"
 #include "messages/disk_move.h"

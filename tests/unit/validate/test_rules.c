@@ -89,6 +89,10 @@ static void test_verdicts(void)
 		{ "system.answer", { "n1 answer = yes", "n3 answer = no answer in time" },
 		  CHECK_WARN, 4, "n3: no answer in time" },
 
+		{ "system.pstore", { "n1 pstore = yes", "n2 pstore = no backend" }, CHECK_WARN, 2,
+		  "n2: no backend" },
+		{ "system.journal", { "n1 journal = in memory", "n2 journal = yes" }, CHECK_WARN, 1,
+		  "n1: in memory" },
 		{ "system.swap", { "n1 swap = 0", "n2 swap = 1023" }, CHECK_PASS, 0, "" },
 		{ "system.swap", { "n1 swap = 0", "n2 swap = 1024" }, CHECK_WARN, 2,
 		  "n2: 1024 MiB are swapped out" },

@@ -107,7 +107,8 @@ export interface Event {
   who: string; changes: ChangedValue[]; message?: string; args?: Record<string, unknown>; }
 export interface Incident {
   id: number; kind: "lost" | "daemon-down" | "storage-lost"; node: number; name: string; lost_ms: number; notice_ms: number;
-  reason: string; why: string; over: boolean; end: "open" | "off" | "booted" | "returned" | "removed" | "forced" | "went-on";
+  reason: string; cause: string; ordered: boolean; last_words: LastWords | null; bmc_log: EventLogOfABmc | null; proven: string;
+  shorter: string[]; why: string; over: boolean; end: "open" | "off" | "booted" | "returned" | "removed" | "forced" | "went-on";
   end_ms: number; text: string; tries: Attempt[]; proof: string; proof_ms: number; vms: VmOfAnIncident[]; vms_more: number;
   budget_ms: number; answer: "no-answer" | "approved" | "denied"; who: string; on_ms: number; pulse: string; pulse_ms: number;
   excused: boolean; volume: number; cut_ms: number; incarnation?: number; clock_ms?: number; message?: string;
@@ -288,6 +289,12 @@ export interface Relief {
   args?: Record<string, unknown>; }
 export interface ChangedValue {
   object: string; key: string; before: string; after: string; hidden: boolean; }
+export interface LastWords {
+  sign: "none" | "oops" | "machine-check" | "watchdog" | "out-of-memory" | "shutdown"; panicked: boolean; quote: string;
+  pstore: Excerpt | null; journal: Excerpt | null; journal_end_ms: number; dropped: boolean; }
+export interface EventLogOfABmc {
+  device: string; text: string; entries: Excerpt | null; others: boolean; full: boolean; clock_error_s: number; again: boolean;
+  message?: string; args?: Record<string, unknown>; }
 export interface Attempt {
   device: string; asked: boolean; first_ms: number; last_ms: number; times: number; off: boolean; text: string; message?: string;
   args?: Record<string, unknown>; }
@@ -392,6 +399,8 @@ export interface Replica {
   there: "none" | "away" | "off" | "runs" | "unknown"; there_term: number; }
 export interface Ports {
   free: number; has_scsi: boolean; has_bridge: boolean; }
+export interface Excerpt {
+  lines: string[]; why: string; }
 export interface VmSpecDisk {
   target?: string; bus?: string; volume?: string | null; size_mib?: number | null; format?: string; readonly?: boolean;
   rate_kib_s?: number | null; iops?: number | null; image?: string | null; thin?: boolean; file?: string | null; }

@@ -20,7 +20,7 @@ note "a cluster that is well: only what a lab really lacks"
 ctl validate --json >"$scratch/well.json"
 # The nodes of a lab report the swap and the disk of the machine below.
 may_warn='system.time-service system.swap system.write system.memory-killer inventory.kvm fencing.proofs network.two-links'
-may_warn+=' storage.space storage.slow system.hardware-watched'
+may_warn+=' storage.space storage.slow system.hardware-watched system.pstore system.journal'
 odd=$(field "' '.join(c['check'] for c in d['checks'] if c['result'] == 'warn' and c['check'] not in '$may_warn'.split())" \
 	<"$scratch/well.json")
 equal "false alarms" "" "$odd"

@@ -91,6 +91,11 @@ static void test_disarm(void)
 	"\"end_ms\":95000,\"cut_ms\":30100,\"budget_ms\":60000,\"reason\":\"it does not reach "   \
 	"volume data1 any more, and others do\",\"vms\":[{\"vm\":5,\"name\":\"web1\","            \
 	"\"free_ms\":32000,\"up_ms\":34000,\"node_name\":\"n1\"}]}"
+#define DIED                                                                                       \
+	"{\"id\":5,\"name\":\"n2\",\"end\":\"off\",\"cause\":\"it panicked\",\"proven\":\"off\"," \
+	"\"shorter\":[\"a remedy\"],\"bmc_log\":{\"text\":\"a log\",\"entries\":{\"lines\":"       \
+	"[\"AC lost\"]}},\"last_words\":{\"pstore\":{\"why\":\"no backend\"},\"journal\":"         \
+	"{\"lines\":[\"a\\u001b[2Jb\"]}}}"
 #define ASKS(incidents)                                                                            \
 	{                                                                                          \
 		"{\"do\":\"incidents\"}", {                                                        \
@@ -153,6 +158,13 @@ static void test_incidents(void)
 		{ .line = "incident show 4",
 		  .script = { ASKS("[" STORAGE "]") },
 		  .out = "web1  running on n1 after 34 s (budget 1 min)" },
+		{ .line = "incident show",
+		  .script = { ASKS("[" DIED "]") },
+		  .out = "cause    it panicked\nproof    off\n" },
+		{ .line = "incident show",
+		  .script = { ASKS("[" DIED "]") },
+		  .out = "shorter:\n  a remedy\n\nBMC: a log\n  AC lost\n\nThe kernel's last "
+			 "words: no backend\n\nThe end of the journal:\n  a [2Jb\n" },
 		{ .line = "incident show 7",
 		  .script = { ASKS("[" OVER "]") },
 		  .exit = 3,
