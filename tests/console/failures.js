@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Nodes die: another one, and the page's own. It begins with web1 and db1 on n3, and leaves n1 and n3 off.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { ctl, lab, open, serve, steps } from "./browser.js";
 
 const first = await serve("n1");
@@ -28,6 +29,20 @@ await steps({
     await ui.sees("was copied to the clipboard");
     assert.match(await ui.page.evaluate(() => window.navigator.clipboard.readText()),
       /n3 was lost[^]*bmc-n3: confirmed off[^]*web1: running on/);
+    await ui.body.getByRole("link", { name: "Show the whole incident" }).first().click();
+    await ui.sees("not known yet");
+    await ui.sees(/^bmc-n3 (reported|was told)/);
+    await ui.sees(/^measured: .*; forecast: /);
+    await ui.sees(/ were spent /);
+    await ui.audit("incident-page");
+    const [saved] = await Promise.all([ui.page.waitForEvent("download"), ui.button("Save as text").click()]);
+    assert.match(readFileSync(await saved.path(), "utf8"), /n3 was lost[^]*Cause: not known[^]*web1: measured/);
+    await ui.page.emulateMedia({ media: "print" });
+    assert.equal(await ui.body.locator(".head").first().isVisible(), false);
+    await ui.shot("incident-on-paper");
+    await ui.page.emulateMedia({ media: null });
+    await ui.go("incidents/999");
+    await ui.sees("There is no incident 999");
     await ui.go("vms/web1");
     await ui.sees(/Restarted on n\d, because n3 was lost/);
   },

@@ -6,6 +6,7 @@ import { BackupsView } from "../views/backups";
 import { BalancingView } from "../views/balancing";
 import { DrainView } from "../views/drain";
 import { EventsView } from "../views/events";
+import { IncidentView } from "../views/incident";
 import { IncidentsView } from "../views/incidents";
 import { NetworksView } from "../views/networks";
 import { NodeView, NodesView } from "../views/nodes";
@@ -64,7 +65,7 @@ export function Section({ parts: [section = "", name = "", tab = ""] }: { parts:
     case "balancing":
       return <BalancingView />;
     case "incidents":
-      return <IncidentsView />;
+      return name ? <IncidentView id={name} /> : <IncidentsView />;
     case "events":
       return <EventsView tab={name} />;
     case "validate":

@@ -66,11 +66,13 @@ const summaryOf = (incident: Incident) =>
     " · ",
   );
 
+export const forecastOf = (vm: Pick<IncidentVm, "forecast_ms" | "forecast_partial">): string =>
+  vm.forecast_ms ? `${vm.forecast_partial ? "at least " : ""}${duration(vm.forecast_ms)}` : "none";
+
 function vmLane({ name, free_ms: from, up_ms: to, ...vm }: IncidentVm, now: number, tone: Tone): Lane {
   const running = `running on ${vm.node_name} after ${duration(to)}`;
   if (vm.outage_ms) {
-    const forecast = vm.forecast_ms ? `${vm.forecast_partial ? "at least " : ""}${duration(vm.forecast_ms)}` : "none";
-    const text = `${running}; ready ${duration(vm.outage_ms)} after the failure (forecast: ${forecast})`;
+    const text = `${running}; ready ${duration(vm.outage_ms)} after the failure (forecast: ${forecastOf(vm)})`;
     return { name, from, to: vm.ready_ms, tone, text };
   }
   if (to) return { name, from, to, tone, text: running };
@@ -114,25 +116,27 @@ function Timeline({ lanes }: { lanes: Lane[] }) {
   );
 }
 
-function IncidentPanel({ incident }: { incident: Incident }) {
+export const timelineText = (incident: Incident): string =>
+  [incidentTitle(incident), summaryOf(incident), ...lanesOf(incident).map(lane => `  ${lane.name}: ${lane.text}`)].join(
+    "\n",
+  );
+
+/** isAlone: the panel is on the incident's own page, which has the cause. */
+export function IncidentPanel({ incident, isAlone }: { incident: Incident; isAlone?: boolean }) {
   const { id, name, over, kind } = incident;
   const lanes = lanesOf(incident);
   const isOpen = incident.end === "open";
   const answer = (text: string, word: string) =>
     isOpen && command(text, `incident ${word}`, [`${id}`], { title: `${text} of ${name}` });
-  const report = [
-    incidentTitle(incident),
-    summaryOf(incident),
-    ...lanes.map(lane => `  ${lane.name}: ${lane.text}`),
-  ].join("\n");
   const actions = (
     <>
+      {!isAlone && <a href={path("incidents", `${id}`)}>Show the whole incident</a>}
       {over ? <Badge tone="good" text="over" /> : <Badge tone="bad" text="open" />}
       <Buttons
         of={[
           answer("Approve fencing", "approve"),
           answer("Deny fencing", "deny"),
-          { text: "Copy report", run: () => copy("report", report) },
+          { text: "Copy report", run: () => copy("report", timelineText(incident)) },
         ]}
       />
     </>
@@ -140,6 +144,7 @@ function IncidentPanel({ incident }: { incident: Incident }) {
   return (
     <Panel title={incidentTitle(incident)} actions={actions}>
       <p>{summaryOf(incident)}</p>
+      {!isAlone && incident.cause && <p>Cause: {incident.cause}</p>}
       {!over && <Notice tone="warn">{incident.why}</Notice>}
       {lanes.length > 0 && <Timeline lanes={lanes} />}
       {isOpen && kind === "lost" && (
@@ -160,7 +165,7 @@ export function Restarts({ vm, shown }: { vm: number; shown: number }) {
       incident.vms
         .filter(one => one.vm === vm && one.free_ms && one.up_ms)
         .map(one => (
-          <Notice key={incident.id} tone="idle" actions={<a href={path("incidents")}>Incident</a>}>
+          <Notice key={incident.id} tone="idle" actions={<a href={path("incidents", `${incident.id}`)}>Incident</a>}>
             Restarted on {one.node_name}, because {incidentTitle(incident)}.
           </Notice>
         )),

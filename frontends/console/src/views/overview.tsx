@@ -109,7 +109,7 @@ function LastIncident() {
     last.lost_ms > model.look.time_ms - 7 * DAY_MS && (
       <Notice
         tone={last.over && !last.vms.some(vm => isLate(vm, last)) ? "idle" : "warn"}
-        actions={<a href={path("incidents")}>Timeline</a>}
+        actions={<a href={path("incidents", `${last.id}`)}>Timeline</a>}
       >
         Last incident: {incidentTitle(last)}. {recoveryOf(last)}
       </Notice>
