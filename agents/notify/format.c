@@ -72,6 +72,21 @@ static void write_quoted_printable(struct buf *out, const char *text)
 	}
 }
 
+static void write_incident_links(struct buf *out, const json_t *message)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(json_object_get(message, "items"), i, item) {
+		_cleanup_(freep) char *line = mem_printf("\nThe page of %s: %s\n",
+							 field_text(item, "key"),
+							 field_text(item, "url"));
+
+		if (field_number(json_object_get(item, "args"), "incident"))
+			write_quoted_printable(out, line);
+	}
+}
+
 char *format_mail(const json_t *message, const json_t *params)
 {
 	_cleanup_(freep) char *subject = format_header(field_text(message, "title"), "\n ");
@@ -87,6 +102,7 @@ char *format_mail(const json_t *message, const json_t *params)
 		   field_text(params, "to"), subject, json_string_value(date),
 		   field_text(message, "id"));
 	write_quoted_printable(&out, field_text(message, "message"));
+	write_incident_links(&out, message);
 	return buf_steal_str(&out);
 }
 

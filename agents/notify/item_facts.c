@@ -74,6 +74,8 @@ static json_t *link_to(const json_t *outbox, const char *kind, const json_t *arg
 	buf_append_str(&url, view);
 	if (text_valid_name(name, WIRE_NAME_MAX))
 		buf_printf(&url, "/%s", name);
+	if (strcmp(kind, "incident") == 0 && field_number(args, "incident"))
+		buf_printf(&url, "/%lld", field_number(args, "incident"));
 	return json_string(buf_str(&url));
 }
 

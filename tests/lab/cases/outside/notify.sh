@@ -71,6 +71,9 @@ got hook '"\n".join(r["body"]["title"] + "\n" + r["body"]["message"] for r in d)
 equal "messages of the channel that refused" "$(ids hook)" "$(ids late)"
 has "those of the one that hung, the first again" "^(${earlier%% *} )+$(ids hook)\$" "$(ids slow)"
 equal "the failover's facts" "$leader notify-vm" "$(facts hook failover.done 'i["args"]["node"] + " " + i["args"]["vms"][0]["name"]')"
+page="/clusterd#/incidents/$(ctl incident show --json | field 'd["id"]')"
+has "the failover's link" "$page\$" "$(facts hook failover.done 'i["url"]')"
+has "the mail's link" "The page of incident [0-9]+: https://[^ ]*$page" "$(cat "$lab_dir"/nodes/*/var/mails)"
 equal "facts that the dead leader found" notify-vm "$(facts late problem.vms-unprotected 'i["args"]["subjects"][0]')"
 equal "all are signed" true "$(got hook 'all(r["signed"] for r in d)')"
 # A busy machine may need longer than the report waits.

@@ -95,6 +95,19 @@ static void test_links(void)
 	}
 }
 
+static void test_incident_link(void)
+{
+	json_auto_t *outbox = json_pack("{ss}", "node", "n1"), *message = NULL;
+	json_t *item = message_item("failover", "incident 4", false, "n3 died", 0);
+	_cleanup_(freep) char *mail = NULL;
+
+	json_object_set_new(item, "incident", json_integer(4));
+	message = message_of_node(outbox, "x", 0, item);
+	mail = format_mail(message, NULL);
+	CU_ASSERT_STRING_EQUAL(field_text(message, "url"), "https://n1:9090/clusterd#/incidents/4");
+	CU_ASSERT_PTR_NOT_NULL(strstr(mail, "incident 4: https://n1:9090/clusterd#/incidents/4\n"));
+}
+
 static void test_many_subjects(void)
 {
 	char quotes[2000] = "";
@@ -172,4 +185,5 @@ UNIT_MAIN("agents/notify/deliver", { "text stays text", test_text_stays_text },
 	  { "signature", test_signature }, { "links", test_links },
 	  { "many subjects", test_many_subjects },
 	  { "programs", test_programs }, { "secrets", test_secrets },
-	  { "a mailer goes on in the background", test_background })
+	  { "a mailer goes on in the background", test_background },
+	  { "the link to an incident", test_incident_link })
