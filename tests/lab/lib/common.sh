@@ -83,7 +83,7 @@ lab_open() {
 		fail "$dir is not ours" "it belongs to another user" "Choose another with -d"
 	settings=$dir/settings
 	walls=${LAB_WALLS:-netns}
-	storage='' spare_cards='' confined='' other_nodes='' other_root='' far_nodes='' has_vault='' near=''
+	storage='' spare_cards='' crash_logs='' confined='' other_nodes='' other_root='' far_nodes='' has_vault='' near=''
 	if [[ -e $settings ]]; then
 		# shellcheck disable=SC1090
 		. "$settings"

@@ -20,7 +20,8 @@ write_settings() {
 	LAB_BUILD=$(readlink -m "${LAB_BUILD:-$lab_home/../..}")
 	local setting
 	for setting in walls cpus name nodes bare token_ms coefficient_ms memory_mib realtime LAB_BUILD \
-		links create storage spare_cards confined luns lun_mib dlm_fence other_nodes other_root far_nodes has_vault near; do
+		links create storage spare_cards crash_logs confined luns lun_mib dlm_fence other_nodes other_root \
+		far_nodes has_vault near; do
 		printf '%s=%q\n' "$setting" "${!setting}"
 	done >"$settings"
 }
@@ -85,6 +86,7 @@ command_up() {
 	other_nodes='' other_root='' far_nodes='' has_vault='' near=${LAB_NEAR:-}
 	choose_network
 	spare_cards=''
+	crash_logs=''
 	storage='' confined=$default_confined luns=1 lun_mib=4096 dlm_fence=${LAB_DLM_FENCE:-$lab_home/lib/vm/fence-all}
 	token_ms=$default_token_ms memory_mib=$default_memory_mib
 	while (($#)); do

@@ -27,6 +27,7 @@ up_option() {
 		node_tools+=(dlm_controld iscsid iscsiadm lvm mkfs.gfs2 multipath tgtadm tgtd)
 		;;
 	--spare-cards) spare_cards='a b c' words=1 ;;
+	--crash-logs) crash_logs=yes words=1 ;;
 	--unconfined) confined='' words=1 ;;
 	--luns | --lun-size)
 		[[ ${2:-} =~ ^[1-9][0-9]{0,6}$ ]] || misuse "$1 wants a positive number"

@@ -62,6 +62,7 @@ make_bmc() {
 	cat >"$place/bmc.emu" <<-END
 		mc_setbmc 0x20
 		mc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02 persist_sdr
+		sel_enable 0x20 100 0x0a
 		mc_enable 0x20
 	END
 	keep "$place/log" ipmi_sim -c "$place/lan.conf" -f "$place/bmc.emu" -s "$place" -n &

@@ -66,6 +66,13 @@ prepare_storage() {
 	ln -s ../dlm-control ../dlm-monitor ../dlm_plock /dev/misc/
 }
 
+# What systemd does early in a boot.
+keep_crash_logs() {
+	mount -t pstore pstore /sys/fs/pstore
+	/lib/systemd/systemd-pstore
+	"$lab_home/lib/journald.sh" yes
+}
+
 # One that cannot boot is off, so that this is seen.
 trap 'echo o >/proc/sysrq-trigger; sleep 60' EXIT
 # Without a udev, devices have the names that the kernel gives them, in the order of lib/vm/node.sh.
@@ -82,6 +89,7 @@ plug_in "${networks[@]}" | ip -batch -
 if [[ -n $storage ]]; then
 	prepare_storage
 fi
+[[ -z $crash_logs ]] || keep_crash_logs
 cd /
 wrap_qemu
 give_programs

@@ -60,6 +60,8 @@ mapfile -t devices < <(
 	for spare in $spare_cards; do
 		card "$node-$spare" "0a:9$spare" ,host_mtu=9000
 	done
+	[[ -z $crash_logs ]] || printf '%s\n' -device acpi-erst,memdev=erst \
+		-object "memory-backend-file,id=erst,mem-path=$place/erst,size=64K,share=on"
 	share root / ,readonly=on
 	share disk "$place" ""
 	share shared "$dir/shared" ""
