@@ -321,6 +321,18 @@ static void print_excerpt(const char *title, const json_t *excerpt, bool is_drop
 	print_lines(lines);
 }
 
+static void print_yielders(const json_t *incident)
+{
+	const json_t *yielder;
+	size_t i;
+
+	json_array_foreach(json_object_get(incident, "yielders"), i, yielder)
+		printf("%s  %s\n", i ? "" : "\nVMs that gave way:\n", field_text(yielder, "text"));
+	if (field_number(incident, "yielders_more"))
+		printf("  … and %" JSON_INTEGER_FORMAT " more\n",
+		       field_number(incident, "yielders_more"));
+}
+
 static void print_findings(const json_t *incident)
 {
 	const json_t *shorter = json_object_get(incident, "shorter");
@@ -388,6 +400,7 @@ static void print_incident(struct ctl *ctl, const json_t *incident)
 	table_write(vms, stdout, ctl->colour);
 	if (field_number(incident, "vms_more"))
 		printf("… and %" JSON_INTEGER_FORMAT " more\n", field_number(incident, "vms_more"));
+	print_yielders(incident);
 	print_findings(incident);
 }
 

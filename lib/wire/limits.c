@@ -161,6 +161,7 @@ static const struct limit limits[] = {
 	{ "Hello", "pending", 0, 2, false },
 	{ "Incident", "tries", 0, 16, false },
 	{ "Incident", "vms", 0, 200, false },
+	{ "Incident", "yielders", 0, 64, false },
 	{ "Excerpt", "lines", 200, 40, false },
 	{ "Forecast", "vms", 0, 200, false },
 	/* All of them together have to fit into the cluster's record, with what else is there. */

@@ -151,6 +151,20 @@ static const struct view_field vm_fields[] = {
 static const struct view_table vm_table = { "VM of an incident", &wire__incident_vm__descriptor,
 					    vm_fields };
 
+static const struct view_field yielder_fields[] = {
+	{ "vm", NUMBER, "its id" },
+	{ "name", TEXT, "its name" },
+	{ "for_vm", NUMBER, "the id of the VM that got its room" },
+	{ "begun_ms", NUMBER, "time from the start of the incident until its shutdown began" },
+	{ "off_ms", NUMBER, "the same until it was off; 0: it was not" },
+	{ "forced", BOOLEAN, "it did not shut down in time, and was to be powered off" },
+	{ "text", TEXT, "all this, for people", incident_story_yielder },
+	{ 0 },
+};
+static const struct view_table yielder_table = { "VM that gave way",
+						 &wire__incident_yielder__descriptor,
+						 yielder_fields };
+
 static const struct view_field incident_fields[] = {
 	{ "id", NUMBER, "its number" },
 	{ "kind", WORD,
@@ -188,6 +202,9 @@ static const struct view_field incident_fields[] = {
 	{ "proof_ms", NUMBER, "time from the start of the incident to that proof; 0: none" },
 	{ "vms", OBJECTS, "the VMs that the node may have been running", .of = &vm_table },
 	{ "vms_more", NUMBER, "how many more VMs are not listed" },
+	{ "yielders", OBJECTS, "the VMs that were shut down to make room for them",
+	  .of = &yielder_table },
+	{ "yielders_more", NUMBER, "the number of such VMs that are not listed" },
 	{ "budget_ms", NUMBER, "the time in which VMs should run again (`restart.budget_s`)",
 	  view_incident_budget },
 	{ "answer", WORD,

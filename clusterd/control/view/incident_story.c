@@ -10,6 +10,7 @@
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/cause.h"
 #include "messages/survive.h"
+#include "messages/yield.h"
 
 enum {
 	/* A heartbeat on a volume seems to go on for some seconds after a node's death. */
@@ -193,6 +194,43 @@ json_t *incident_story_proven(const struct view *view)
 	return view_buf(&text);
 }
 
+/* ---------------------------------------------------------------- who gave way */
+
+json_t *incident_story_yielder(const struct view *view)
+{
+	const Wire__Incident *incident = view->whole->record;
+	const Wire__IncidentYielder *row = view->record;
+	char time[TEXT_QUANTITY_SIZE];
+	const char *other = "";
+	struct buf text = { 0 };
+
+	for (size_t i = 0; i < incident->n_vms; i++)
+		if (incident->vms[i]->vm == row->for_vm)
+			other = incident->vms[i]->name;
+	if (row->off_ms)
+		buf_printf(&text, row->forced ? MSG_YIELD_WAS_FORCED : MSG_YIELD_WAS_STOPPED,
+			   row->name, other, text_format_ms(time, row->off_ms - row->begun_ms));
+	else
+		buf_printf(&text, MSG_YIELD_WAS_ASKED, row->name, other);
+	return view_buf(&text);
+}
+
+/* How long the start of that VM waited for others to give way. */
+static uint64_t yielding_ms(const Wire__Incident *incident, const Wire__IncidentVm *vm)
+{
+	uint64_t begun_ms = UINT64_MAX, off_ms = 0;
+
+	for (size_t i = 0; i < incident->n_yielders; i++) {
+		const Wire__IncidentYielder *row = incident->yielders[i];
+
+		if (row->for_vm != vm->vm || !row->off_ms)
+			continue;
+		begun_ms = row->begun_ms < begun_ms ? row->begun_ms : begun_ms;
+		off_ms = row->off_ms > off_ms ? row->off_ms : off_ms;
+	}
+	return off_ms ? off_ms - begun_ms : 0;
+}
+
 /* ---------------------------------------------------------------- what would have been shorter */
 
 static uint64_t back_ms(const Wire__IncidentVm *row)
@@ -262,11 +300,13 @@ static json_t *say_outage(const struct state *state, const Wire__Incident *incid
 	bool was_lost = incident->kind == WIRE__INCIDENT__KIND__LOST;
 	_cleanup_(freep) char *start = mem_printf(MSG_SHORTER_START, row->name);
 	_cleanup_(freep) char *boot = mem_printf(MSG_SHORTER_BOOT, row->name);
+	uint64_t room_ms = yielding_ms(incident, row), due_ms = row->free_ms + room_ms;
 	struct part parts[] = {
 		{ was_lost && !incident->ordered ? incident->notice_ms : 0, MSG_OUTAGE_NOTICE },
 		{ was_lost && incident->end != WIRE__INCIDENT__END__RETURNED ? row->free_ms : 0,
 		  proof_remedy(state, incident, row->free_ms) },
-		{ row->up_ms > row->free_ms ? row->up_ms - row->free_ms : 0, start },
+		{ room_ms, MSG_YIELD_OUTAGE },
+		{ row->up_ms > due_ms ? row->up_ms - due_ms : 0, start },
 		{ back_ms(row) - row->up_ms, boot },
 	};
 

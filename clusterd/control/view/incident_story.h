@@ -14,6 +14,7 @@ extern const struct view_table view_last_words, view_bmc_log;
 /* The fields "cause", "proven" and "shorter" of an incident. */
 json_t *incident_story_cause(const struct view *view);
 json_t *incident_story_proven(const struct view *view);
+json_t *incident_story_yielder(const struct view *view);
 json_t *incident_story_shorter(const struct view *view);
 
 #endif

@@ -422,6 +422,61 @@ void apply_incident_ready(struct apply *apply, uint64_t vm, bool is_timed)
 	}
 }
 
+static void add_yielder(struct apply *apply, Wire__Incident *incident, const Wire__Vm *vm,
+			uint64_t for_vm)
+{
+	Wire__IncidentYielder *row;
+
+	if (incident->n_yielders == list_max("yielders")) {
+		incident->yielders_more++;
+		return;
+	}
+	row = wire_new(&wire__incident_yielder__descriptor);
+	row->vm = vm->id;
+	wire_set(&row->name, vm->name);
+	row->for_vm = for_vm;
+	row->begun_ms = incident_age_ms(apply, incident);
+	incident->yielders = mem_resize(incident->yielders, incident->n_yielders + 1,
+					sizeof(*incident->yielders));
+	incident->yielders[incident->n_yielders++] = row;
+}
+
+void apply_incident_yields(struct apply *apply, const Wire__Vm *vm, uint64_t for_vm)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_INCIDENT); i++) {
+		const Wire__Incident *record =
+			state_at(apply->state, WIRE__TABLE__TABLE_INCIDENT, i);
+		Wire__Incident *incident;
+
+		if (record->end == WIRE__INCIDENT__END__FORCED || !row_of(record, for_vm))
+			continue;
+		incident = record_copy(&record->base);
+		add_yielder(apply, incident, vm, for_vm);
+		close_incident(apply, incident);
+	}
+}
+
+void apply_incident_yielded(struct apply *apply, const Wire__Vm *vm, bool is_off)
+{
+	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_INCIDENT); i++) {
+		const Wire__Incident *record =
+			state_at(apply->state, WIRE__TABLE__TABLE_INCIDENT, i);
+		Wire__Incident *incident;
+		size_t at = record->n_yielders;
+
+		while (at && record->yielders[at - 1]->vm != vm->id)
+			at--;
+		if (!at-- || record->yielders[at]->off_ms || !row_of(record, vm->yielded->vm))
+			continue;
+		incident = record_copy(&record->base);
+		if (is_off)
+			incident->yielders[at]->off_ms = incident_age_ms(apply, incident);
+		else
+			incident->yielders[at]->forced = true;
+		close_incident(apply, incident);
+	}
+}
+
 void apply_incident_stopped(struct apply *apply, uint64_t vm)
 {
 	for (size_t i = 0; i < state_count(apply->state, WIRE__TABLE__TABLE_INCIDENT); i++) {

@@ -303,6 +303,9 @@ void apply_incident_runs(struct apply *apply, uint64_t vm, uint32_t node, bool b
 void apply_incident_ready(struct apply *apply, uint64_t vm, bool is_timed);
 /* Such a VM was not to run: if it is started again, the incident has no part in that. */
 void apply_incident_stopped(struct apply *apply, uint64_t vm);
+/* The VM begins to give way to another one; later it is told to power off, or is off. */
+void apply_incident_yields(struct apply *apply, const Wire__Vm *vm, uint64_t for_vm);
+void apply_incident_yielded(struct apply *apply, const Wire__Vm *vm, bool is_off);
 /* The node's heartbeat moves on that volume; "": on none any more. */
 void apply_incident_pulse(struct apply *apply, uint32_t node, const char *volume);
 /* The outage that an administrator's answer was about is over, and the answer void. */
@@ -337,7 +340,7 @@ void apply_merges_resume(struct apply *apply, uint32_t node);
 /* Sends a VM back that a failback has found on its way, once it has arrived. */
 void apply_failback_settle(struct apply *apply, Wire__Vm *vm);
 /* Ends Vm.yielded when the VM has a place again, or needs none. */
-void apply_yield_settle(Wire__Vm *vm);
+void apply_yield_settle(struct apply *apply, Wire__Vm *vm);
 
 /* apply_former.c: an administrator is about to replace the VM's definition with that one. */
 void apply_former_keep(struct apply *apply, Wire__Vm *vm, const char *xml);

@@ -70,7 +70,7 @@ static bool vm_settle(struct apply *apply, Wire__Vm *vm)
 	apply_site_settle(apply, vm);
 	apply_failback_settle(apply, vm);
 	apply_former_settle(apply, vm);
-	apply_yield_settle(vm);
+	apply_yield_settle(apply, vm);
 	if (vm->change && vm->action != WIRE__VM__ACTION__CHANGE)
 		apply_vm_change_drop(vm);
 	/*

@@ -53,6 +53,8 @@ static const struct feature_field fields[] = {
 	{ &wire__vm__descriptor, 861, FEATURE_YIELD },
 	{ &wire__vm__descriptor, 862, FEATURE_YIELD },
 	{ &wire__vm_step__descriptor, 861, FEATURE_YIELD },
+	{ &wire__incident__descriptor, 863, FEATURE_YIELD },
+	{ &wire__incident__descriptor, 864, FEATURE_YIELD },
 	{ &wire__disk__descriptor, 860, FEATURE_DISK_BUSES },
 	{ &wire__vm_snapshot__descriptor, 850, FEATURE_SNAPSHOT_USES },
 	{ &wire__backup_point__descriptor, 450, FEATURE_POINTS_NAMED },

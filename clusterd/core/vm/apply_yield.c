@@ -29,6 +29,7 @@ static const char *stop_for_vm(struct apply *apply, Wire__Vm *vm, const Wire__Yi
 		return MSG_VM_STALE;
 	apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_YIELD_STOPS, other->name,
 		       node_name(apply->state, vm->owner));
+	apply_incident_yields(apply, vm, other->id);
 	if (vm->phase == PHASE(STOPPING))
 		return NULL;
 	apply_vm_op_end(apply, vm, WIRE__OPERATION__OUTCOME__CANCELLED, MSG_YIELD_CANCELS);
@@ -68,6 +69,7 @@ static const char *insist(struct apply *apply, Wire__Vm *vm, bool is_stuck)
 	}
 	vm->force = true;
 	vm->yielded->is_stuck = is_stuck;
+	apply_incident_yielded(apply, vm, false);
 	if (is_stuck)
 		apply_event_vm(apply, WIRE__EVENT__SEVERITY__WARNING, vm, MSG_YIELD_STUCK);
 	else
@@ -92,13 +94,15 @@ const char *apply_yield_step(struct apply *apply, Wire__Vm *vm, const Wire__VmSt
 	return why;
 }
 
-void apply_yield_settle(Wire__Vm *vm)
+void apply_yield_settle(struct apply *apply, Wire__Vm *vm)
 {
 	bool is_leaving = vm->phase == PHASE(SAVING) ||
 			  (vm->phase == PHASE(STOPPING) && (vm->yields || vm->force));
 	bool is_out = (vm->phase == PHASE(OFF) || vm->phase == PHASE(SAVED)) &&
 		      vm->wanted != WIRE__VM__WANTED__STOPPED;
 
+	if (vm->yielded && vm->phase == PHASE(OFF))
+		apply_incident_yielded(apply, vm, true);
 	if (vm->yielded && (vm->unmanaged || (!is_leaving && !(is_out && vm->yields))))
 		record_message((ProtobufCMessage **)&vm->yielded, NULL);
 }

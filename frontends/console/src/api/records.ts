@@ -110,9 +110,9 @@ export interface Incident {
   reason: string; cause: string; ordered: boolean; last_words: LastWords | null; bmc_log: EventLogOfABmc | null; proven: string;
   shorter: string[]; why: string; over: boolean; end: "open" | "off" | "booted" | "returned" | "removed" | "forced" | "went-on";
   end_ms: number; text: string; tries: Attempt[]; proof: string; proof_ms: number; vms: VmOfAnIncident[]; vms_more: number;
-  budget_ms: number; answer: "no-answer" | "approved" | "denied"; who: string; on_ms: number; pulse: string; pulse_ms: number;
-  excused: boolean; volume: number; cut_ms: number; incarnation?: number; clock_ms?: number; message?: string;
-  args?: Record<string, unknown>; }
+  yielders: VmThatGaveWay[]; yielders_more: number; budget_ms: number; answer: "no-answer" | "approved" | "denied"; who: string;
+  on_ms: number; pulse: string; pulse_ms: number; excused: boolean; volume: number; cut_ms: number; incarnation?: number;
+  clock_ms?: number; message?: string; args?: Record<string, unknown>; }
 export interface Balancer {
   mode: string; automatic: boolean; why_not_automatic: string; waits: string; pause: PausedBalancing | null; budget: number;
   budget_left: number; moves: PlannedMigration[]; findings: FindingOfTheBalancer[]; obstacles: string[]; recent: Operation[]; }
@@ -302,6 +302,9 @@ export interface VmOfAnIncident {
   vm: number; name: string; free_ms: number; up_ms: number; ready_ms: number; boots: boolean; outage_ms: number;
   forecast_ms: number; forecast_partial: boolean; back_s: number; node: number; node_name: string; awaited: boolean;
   stopped: boolean; }
+export interface VmThatGaveWay {
+  vm: number; name: string; for_vm: number; begun_ms: number; off_ms: number; forced: boolean; text: string; message?: string;
+  args?: Record<string, unknown>; }
 export interface PausedBalancing {
   who: string; reason: string; since_ms: number; left_ms?: number; }
 export interface PlannedMigration {

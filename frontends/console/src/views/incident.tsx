@@ -42,6 +42,13 @@ function findingsOf(incident: Incident): Part[] {
       title: "Outage of each VM",
       facts: Object.fromEntries(incident.vms.map(vm => [vm.name, outageOf(vm, incident)])),
     },
+    {
+      title: "VMs that gave way",
+      sentences: [
+        ...(incident.yielders ?? []).map(yielder => yielder.text),
+        ...(incident.yielders_more ? [`… and ${incident.yielders_more} more`] : []),
+      ],
+    },
     { title: "What would have made it shorter", sentences: incident.shorter },
     { title: "BMC", note: log?.text, quoted: log?.entries?.lines },
     excerpt("The kernel's last words", words?.pstore),

@@ -46,6 +46,7 @@ lab kill n2
 until_true "db2 ticks on n1" ticked_on db2 n1 "$before"
 equal "the shutdowns of test1" 1 "$(count_events yield.stops "vm test1")"
 equal "the boots of db1" 1 "$(boots db1)"
+has "the incident" 'test1 gave way to db2.* (shut down in|was off after) [0-9]' "$(ctl incident show)"
 has "the status" 'WARNING.*2 VMs have given way, or wait for room' "$(status)"
 lab start n2
 for name in test1 test2; do until_true "$name is back" runs_on $name n2; done

@@ -2,6 +2,7 @@
 /* Tests VMs that give way, in a whole cluster. A node has room for two VMs of LARGE_MIB. */
 #include <stdlib.h>
 
+#include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/placement/place.h"
 #include "clusterd/core/state/feature.h"
 #include "messages/vm.h"
@@ -133,6 +134,7 @@ static void test_needed_vm_stays(void)
 static void test_slow_guest_is_powered_off(void)
 {
 	struct world *world = full_cluster();
+	const Wire__Incident *incident;
 	uint64_t since_ms;
 
 	SET("test2", "os", "windows");
@@ -145,6 +147,10 @@ static void test_slow_guest_is_powered_off(void)
 		world_tick(world);
 	CU_ASSERT(world_now(world) >= since_ms + 30000 && world_now(world) < since_ms + 33000);
 	CU_ASSERT_EQUAL(world_events(world, 2, MSG_YIELD_FORCED), 1);
+	incident = incident_of(core_state(world_core(world, 2)), 1);
+	CU_ASSERT_EQUAL_FATAL(incident->n_yielders, 1);
+	CU_ASSERT_STRING_EQUAL(incident->yielders[0]->name, "test2");
+	CU_ASSERT(incident->yielders[0]->forced && incident->yielders[0]->off_ms >= 30000);
 	world_free(world);
 }
 
