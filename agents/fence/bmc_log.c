@@ -79,6 +79,7 @@ const char *bmc_log_command(const Wire__FenceCall *call, struct argv *argv, char
 	_cleanup_(freep) char *ip = param_of(call, "ip"), *plus = param_of(call, "lanplus");
 	_cleanup_(freep) char *script = param_of(call, "password_script");
 	_cleanup_(freep) char *key = param_of(call, "hexadecimal_kg");
+	_cleanup_(freep) char *by_plug = param_of(call, "port_as_ip");
 	_cleanup_(freep) char *password = NULL;
 
 	if (script)
@@ -89,7 +90,7 @@ const char *bmc_log_command(const Wire__FenceCall *call, struct argv *argv, char
 		return "the device has no address";
 	argv_add_all(argv, "/usr/bin/env", "TZ=UTC", "ipmitool", "-I",
 		     is_yes(plus) || ipmi_agent_has_lanplus(call->agent) ? "lanplus" : "lan", "-H",
-		     ip ?: call->plug, "-E", NULL);
+		     !ip || (is_yes(by_plug) && call->plug[0]) ? call->plug : ip, "-E", NULL);
 	for (size_t i = 0; i < ARRAY_SIZE(options); i++) {
 		_cleanup_(freep) char *value = param_of(call, options[i][0]);
 
@@ -244,8 +245,10 @@ Wire__BmcLog *bmc_log_read(const Wire__FenceCall *call, const int stop_fds[2])
 	_cleanup_(argv_free) struct argv argv = { 0 };
 	struct session session = {
 		.call = call,
+		/* Only at SIGINT does ipmitool close its session, which a fence call may need. */
 		.run = { .argv = &argv, .output_max = LIST_MAX, .errors_max = FENCE_OUTPUT_MAX,
-			 .stop_fds = { stop_fds[0], stop_fds[1] }, .death_signal = SIGKILL },
+			 .stop_fds = { stop_fds[0], stop_fds[1] }, .death_signal = SIGKILL,
+			 .stop_signal = SIGINT },
 		.end_ms = clock_ms() + call->timeout_ms,
 		.log = wire_new(&wire__bmc_log__descriptor),
 	};

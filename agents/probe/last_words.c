@@ -20,6 +20,12 @@ enum {
 	JOURNAL_MS = 20000,
 	/* What a node has outlived for longer is no sign of its death. */
 	BEFORE_MS = 120000,
+	/* A watchdog needs up to a minute to end a hang, which the other nodes notice at once. */
+	SAVE_SLACK_MS = 75000,
+	/* A shutdown ends a node for certain, whereas it may outlive what the kernel reports. */
+	RANK_PANIC = 0,
+	RANK_SHUTDOWN,
+	RANK_REPORT,
 };
 
 #define SIGN(name) WIRE__LAST_WORDS__SIGN__##name
@@ -60,7 +66,7 @@ static const struct sign reports[] = {
 
 struct reading {
 	Wire__LastWords *words;
-	size_t rank;			/* of the quote: 0 for a panic, then by reports[] */
+	size_t rank;			/* of the quote; from RANK_REPORT on by reports[] */
 };
 
 static void offer(struct reading *reading, size_t rank, Wire__LastWords__Sign sign,
@@ -70,7 +76,7 @@ static void offer(struct reading *reading, size_t rank, Wire__LastWords__Sign si
 		return;
 	reading->rank = rank;
 	reading->words->sign = sign;
-	reading->words->panicked = rank == 0;
+	reading->words->panicked = rank == RANK_PANIC;
 	excerpt_set(&reading->words->quote, quote);
 }
 
@@ -86,9 +92,9 @@ static void hear_kernel(struct reading *reading, const char *text)
 	const struct sign *report = find_sign(reports, text);
 
 	if (strncmp(text, PANIC, strlen(PANIC)) == 0)
-		offer(reading, 0, find_sign(panics, text)->sign, text);
+		offer(reading, RANK_PANIC, find_sign(panics, text)->sign, text);
 	else if (report->words)
-		offer(reading, 1 + (size_t)(report - reports), report->sign, text);
+		offer(reading, RANK_REPORT + (size_t)(report - reports), report->sign, text);
 }
 
 /* Registers, and frames that the unwinder only guesses, would push the first lines out. */
@@ -115,14 +121,16 @@ static void hear_end(struct reading *reading, const Wire__Excerpt *excerpt)
 			hear_kernel(reading, text + 2);
 	}
 	/* The kernel saves its log only at a fault, so a record is never silence. */
-	offer(reading, ARRAY_SIZE(reports), SIGN(OOPS), last);
+	offer(reading, RANK_REPORT + ARRAY_SIZE(reports), SIGN(OOPS), last);
 }
 
 static void read_pstore(const char *root, const Wire__Inquiry *inquiry, uint64_t since_ms,
 			struct reading *reading)
 {
 	_cleanup_(buf_free) struct buf raw = { 0 }, clean = { 0 };
-	const char *why = pstore_read(root, inquiry, since_ms, &raw);
+	uint64_t saved_ms;
+	const char *why = pstore_read(root, inquiry, since_ms, &raw, &saved_ms);
+	bool is_late = saved_ms > inquiry->lost_ms + SAVE_SLACK_MS;
 	Wire__Excerpt *excerpt = reading->words->pstore;
 	_cleanup_(freep) char *copy = NULL;
 	char *rest, *line;
@@ -138,10 +146,11 @@ static void read_pstore(const char *root, const Wire__Inquiry *inquiry, uint64_t
 		if (!text || is_noise(text + 2))
 			continue;
 		excerpt_add(excerpt, stamp + 1, PSTORE_LINES);
-		if (strncmp(text + 2, PANIC, strlen(PANIC)) == 0)
+		if (!is_late && strncmp(text + 2, PANIC, strlen(PANIC)) == 0)
 			hear_kernel(reading, text + 2);
 	}
-	if (excerpt->n_lines)
+	reading->words->saved_late = is_late;
+	if (excerpt->n_lines && !is_late)
 		hear_end(reading, excerpt);
 }
 
@@ -195,7 +204,7 @@ static void read_journal(const char *root, const Wire__Inquiry *inquiry, uint64_
 			continue;
 		/* A node that has left cleanly may be called lost much later. */
 		if (tells_of_shutdown(entry))
-			offer(reading, ARRAY_SIZE(reports) + 1, SIGN(SHUTDOWN), entry);
+			offer(reading, RANK_SHUTDOWN, SIGN(SHUTDOWN), entry);
 		else if (words->journal_end_ms >= since_ms &&
 			 strncmp(entry, "kernel: ", strlen("kernel: ")) == 0)
 			hear_kernel(reading, entry + strlen("kernel: "));

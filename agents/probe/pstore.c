@@ -128,7 +128,7 @@ static void append_part(const struct records *records, const struct record *end,
 }
 
 const char *pstore_read(const char *root, const Wire__Inquiry *inquiry, uint64_t since_ms,
-			struct buf *text)
+			struct buf *text, uint64_t *ret_saved_ms)
 {
 	static const char *const places[] = { "sys/fs/pstore", "var/lib/systemd/pstore",
 					      "var/lib/systemd/pstore/*",
@@ -145,6 +145,7 @@ const char *pstore_read(const char *root, const Wire__Inquiry *inquiry, uint64_t
 			add_file(records, found.gl_pathv[k], inquiry);
 	}
 	end = find_end(records, inquiry, since_ms);
+	*ret_saved_ms = end ? (uint64_t)end->saved_s * 1000 : 0;
 	for (unsigned part = PARTS_MAX; end && part > 0; part--)
 		append_part(records, end, part, text);
 	for (size_t i = 0; i < records->n; i++)

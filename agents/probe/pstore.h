@@ -18,6 +18,6 @@
  * the lack of one would prove nothing, or NULL. root is "", except in tests.
  */
 const char *pstore_read(const char *root, const Wire__Inquiry *inquiry, uint64_t since_ms,
-			struct buf *text);
+			struct buf *text, uint64_t *ret_saved_ms);
 
 #endif

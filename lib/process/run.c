@@ -325,7 +325,7 @@ int run_finish(struct running *child, const void *input, size_t len, uint64_t ti
 		result.timed_out = true;
 	} else if (child_supervise(child, end_ms, true, &result) < 0) {
 		result.timed_out = true;
-		kill(-child->pid, SIGTERM);
+		kill(-child->pid, child->run.stop_signal ?: SIGTERM);
 		child_supervise(
 			child, clock_ms() + (child->run.term_ms ? child->run.term_ms : RUN_TERM_MS),
 			false, &result);

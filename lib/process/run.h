@@ -32,6 +32,7 @@ struct run {
 	/* Descriptors that end it when they hang up or become readable. */
 	int stop_fds[2];
 	uint64_t term_ms;       /* in place of RUN_TERM_MS */
+	int stop_signal;        /* in place of SIGTERM */
 	bool keeps_environment; /* ours; otherwise it has PATH and LC_ALL only */
 	char *variable;         /* NAME=VALUE, beside these two */
 	bool is_private;        /* the files it makes are for their owner alone */

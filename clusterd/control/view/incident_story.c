@@ -46,6 +46,7 @@ static const struct view_field last_words_fields[] = {
 	  .of = &excerpt_table },
 	{ "journal", OBJECT, "the end of that boot's journal", .of = &excerpt_table },
 	{ "journal_end_ms", NUMBER, "the time of its last entry, by the node's clock; 0: none" },
+	{ "saved_late", BOOLEAN, "pstore's record is from long after the loss, so it is no cause" },
 	{ "dropped", BOOLEAN, "the lines are no longer kept, because there are newer incidents" },
 	{ 0 },
 };
@@ -125,13 +126,19 @@ static bool may_be_powered_off(const Wire__Incident *incident)
 	return false;
 }
 
+static bool ran_on(const Wire__Incident *incident)
+{
+	return incident->last_words->journal_end_ms > incident->lost_ms ||
+	       incident->last_words->saved_late || incident->pulse_ms > PULSE_SURE_MS;
+}
+
 /* Silence points to the power only if the node would have kept its words, and nobody cut it. */
 static void say_silence(const Wire__Incident *incident, struct buf *text)
 {
 	const Wire__LastWords *words = incident->last_words;
 	const char *unkept = words->pstore->why[0] ? words->pstore->why : words->journal->why;
 
-	if (words->journal_end_ms > incident->lost_ms || incident->pulse_ms > PULSE_SURE_MS)
+	if (ran_on(incident))
 		buf_append_str(text, MSG_CAUSE_RAN_ON);
 	else if (*unkept)
 		buf_printf(text, MSG_CAUSE_UNKEPT, unkept);
@@ -158,10 +165,14 @@ json_t *incident_story_cause(const struct view *view)
 	if (!words)
 		return view_text(inquiry_awaits_words(view->source->state, incident)
 					 ? MSG_CAUSE_AWAITED : MSG_CAUSE_NEVER);
-	if (words->quote[0])
-		say_sign(words, &text);
-	else
+	if (!words->quote[0]) {
 		say_silence(incident, &text);
+		return view_buf(&text);
+	}
+	/* The node has outlived such a sign, which may still be why its Corosync stood still. */
+	if (!words->panicked && words->sign != WIRE__LAST_WORDS__SIGN__SHUTDOWN && ran_on(incident))
+		buf_printf(&text, "%s; ", MSG_CAUSE_RAN_ON);
+	say_sign(words, &text);
 	return view_buf(&text);
 }
 

@@ -161,6 +161,18 @@ static void test_other_records(void)
 	}
 }
 
+static void test_panic_after_the_loss(void)
+{
+	_cleanup_(wire_freep) Wire__LastWords *words = NULL;
+
+	begin();
+	put_record(LIVE "dmesg-erst-1", FAILED_S + 600,
+		   "Panic#1 Part1\n<0>[ 4199.2] " PANIC "sysrq triggered crash\n");
+	words = finish();
+	CU_ASSERT(words->saved_late && words->pstore->n_lines == 1);
+	CU_ASSERT(!words->panicked && !words->quote[0]);
+}
+
 #define KILLED "Out of memory: Killed process 1187 (corosync) total-vm:561284kB, anon-rss:9kB\n"
 
 static void test_journal(void)
@@ -178,6 +190,9 @@ static void test_journal(void)
 		{ "2027-01-08T22:09:58.123456+00:00 n3 kernel: watchdog: BUG: soft lockup - CPU#3 "
 		  "stuck for 26s! [kworker/3:1:412]\n", SIGN(WATCHDOG) },
 		{ AT("21:50:00") "systemd-logind[612]: System is rebooting.\n", SIGN(SHUTDOWN) },
+		{ AT("22:09:58") "systemd-logind[612]: System is rebooting.\n"
+		  AT("22:09:40") "kernel: mce: [Hardware Error]: Machine check events logged\n",
+		  SIGN(SHUTDOWN) },
 		{ AT("22:09:50") "systemd-logind[612]: System is docked.\n", SIGN(NONE) },
 		{ AT("22:10:09") "systemd-logind[612]: System is powering down.\n", SIGN(NONE) },
 	};
@@ -247,4 +262,5 @@ static void test_kept(void)
 
 UNIT_MAIN("agents/probe/last_words", { "panics", test_panics }, { "parts", test_parts },
 	  { "other records", test_other_records }, { "journal", test_journal },
+	  { "a panic after the loss", test_panic_after_the_loss },
 	  { "bounds", test_bounds }, { "what is kept", test_kept })
