@@ -93,6 +93,8 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/backup/guest_files.h \
 	%D%/backup/file_visit.c \
 	%D%/backup/file_visit.h \
+	%D%/backup/rehearsal.c \
+	%D%/backup/rehearsal.h \
 	%D%/backup/restore.c \
 	%D%/backup/restore.h \
 	%D%/backup/restore_all.c \
@@ -218,6 +220,7 @@ noinst_LIBRARIES += %D%/libclusterctl.a
 	%D%/cmd/vm_backup_remove.c \
 	%D%/cmd/vm_backup_restore.c \
 	%D%/cmd/vm_backup_verify.c \
+	%D%/cmd/vm_rehearse.c \
 	%D%/cmd/vm_console.c \
 	%D%/cmd/vm_devices.c \
 	%D%/cmd/vm_disk_grow.c \

@@ -46,6 +46,7 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/overview.h \
 	%D%/control/read_balance.c \
 	%D%/control/read_maintenance.c \
+	%D%/control/read_rehearsal.c \
 	%D%/control/read_rekey.c \
 	%D%/control/key_faults.c \
 	%D%/control/key_faults.h \
@@ -185,6 +186,8 @@ noinst_LIBRARIES += %D%/libclusterd.a
 	%D%/control/view/fence.c \
 	%D%/control/view/backup.c \
 	%D%/control/view/backup.h \
+	%D%/control/view/test_boot.c \
+	%D%/control/view/test_boot.h \
 	%D%/control/view/cluster_backup.c \
 	%D%/control/view/carry.c \
 	%D%/control/view/carry.h \

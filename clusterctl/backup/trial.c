@@ -20,7 +20,7 @@
 
 enum {
 	LOOK_MS = 500,
-	PING_S = 5,
+	PING_S = 2,                    /* a trial cannot give way meanwhile */
 	STEP_S = 600,                  /* after which a call of libvirt is taken to hang */
 	SCREEN_MAX = 32 * 1024 * 1024, /* the guest chooses the size of its screen */
 	SCREEN_CHUNK = 64 * 1024,
@@ -57,19 +57,23 @@ static uid_t user_of_qemu(virConnectPtr connection)
 	return label ? (uid_t)strtoul(label + strlen("'>+"), NULL, 10) : 0;
 }
 
-/* A libvirt that restarts forgets to end the sandbox, so this takes a new connection. */
-static void end_sandbox(const char *uri)
+/*
+ * A libvirt that restarts forgets to end the sandbox, so this takes a new connection. False: the
+ * guest may still run.
+ */
+static bool end_sandbox(const char *uri)
 {
 	virConnectPtr connection = virConnectOpen(uri);
 	virDomainPtr domain = connection ? virDomainLookupByUUIDString(connection, SANDBOX_UUID)
 					 : NULL;
+	bool is_gone = (domain && virDomainDestroy(domain) == 0) ||
+		       virGetLastErrorCode() == VIR_ERR_NO_DOMAIN;
 
-	if (domain) {
-		virDomainDestroy(domain);
+	if (domain)
 		virDomainFree(domain);
-	}
 	if (connection)
 		virConnectClose(connection);
+	return is_gone;
 }
 
 /* This node's own file may be a link, as /vmlinuz is. */
@@ -158,7 +162,7 @@ static int look_at_guest(virDomainPtr domain, struct buf *why)
 	return state != VIR_DOMAIN_SHUTOFF && state != VIR_DOMAIN_CRASHED;
 }
 
-static int watch(virDomainPtr domain, uint64_t timeout_ms, struct trial_result *result,
+static int watch(virDomainPtr domain, const struct trial *trial, struct trial_result *result,
 		 struct buf *why)
 {
 	const uint64_t begin_ms = clock_ms();
@@ -168,6 +172,8 @@ static int watch(virDomainPtr domain, uint64_t timeout_ms, struct trial_result *
 		int runs;
 
 		alarm(STEP_S);
+		if (trial->must_give_way(trial->context, why))
+			return -ECANCELED;
 		answers = agent_answers(domain);
 		runs = answers ? 1 : trial_files_check_room(why) ?: look_at_guest(domain, why);
 		if (runs < 0)
@@ -178,9 +184,9 @@ static int watch(virDomainPtr domain, uint64_t timeout_ms, struct trial_result *
 		}
 		result->took_ms = clock_ms() - begin_ms;
 		result->end = answers ? TRIAL_ANSWERED : runs ? TRIAL_SILENT : TRIAL_ENDED;
-		if (result->end != TRIAL_SILENT)
+		if (result->end == TRIAL_ENDED)
 			return 0;
-		if (result->took_ms >= timeout_ms) {
+		if (answers || result->took_ms >= trial->timeout_ms) {
 			take_screen(domain, result);
 			return 0;
 		}
@@ -192,14 +198,19 @@ static int boot(const struct trial *trial, struct trial_files *files, virConnect
 {
 	_cleanup_(buf_free) struct buf xml = { 0 };
 	virDomainPtr domain;
+	uint64_t begin_ms;
 	int r = prepare(trial, files, user_of_qemu(connection), &xml, why);
 
 	if (r < 0)
 		return r;
+	if (trial->must_give_way(trial->context, why))
+		return -ECANCELED;
+	begin_ms = clock_ms();
 	domain = virDomainCreateXML(connection, buf_str(&xml), VIR_DOMAIN_START_AUTODESTROY);
 	if (!domain)
 		return libvirt_failed("libvirt cannot start the guest on this node", why);
-	r = watch(domain, trial->timeout_ms, result, why);
+	result->start_ms = clock_ms() - begin_ms;
+	r = watch(domain, trial, result, why);
 	virDomainFree(domain);
 	return r;
 }
@@ -214,8 +225,29 @@ static int run_with_host(const struct trial *trial, struct trial_result *result,
 		return r;
 	end_sandbox(trial->libvirt_uri);
 	r = boot(trial, files, host_connection(host), result, why);
-	end_sandbox(trial->libvirt_uri);
+	if (end_sandbox(trial->libvirt_uri))
+		trial_files_note_guest_gone(files);
 	return r;
+}
+
+static void ignore_error(void *context, virErrorPtr error)
+{
+}
+
+int trial_sweep(const char *libvirt_uri, struct buf *why)
+{
+	_cleanup_(trial_files_closep) struct trial_files *files = NULL;
+	int r = trial_files_open(&files, why);
+
+	if (r < 0)
+		return r;
+	virSetErrorFunc(NULL, ignore_error);
+	signal(SIGALRM, give_up);
+	alarm(STEP_S);
+	if (!end_sandbox(libvirt_uri))
+		return libvirt_failed("the test guest cannot be removed yet", why);
+	trial_files_note_guest_gone(files);
+	return 0;
 }
 
 int trial_run(const struct trial *trial, struct trial_result *ret, struct buf *why)

@@ -20,6 +20,9 @@ struct trial {
 	bool has_tpm;
 	const char *kernel, *initrd; /* files to be copied; NULL: none */
 	uint64_t timeout_ms;         /* for the guest agent, from the start on */
+	/* Asked twice a second. True, with a sentence: the guest has to end at once. */
+	bool (*must_give_way)(void *context, struct buf *why);
+	void *context;
 };
 
 enum trial_end {
@@ -30,16 +33,20 @@ enum trial_end {
 
 struct trial_result {
 	enum trial_end end;
-	uint64_t took_ms;
-	struct buf screen;       /* of TRIAL_SILENT; empty: there is none */
+	uint64_t start_ms;       /* until QEMU ran */
+	uint64_t took_ms;        /* from then on */
+	struct buf screen;       /* at the end; empty: there is none */
 	const char *screen_name; /* screen.png or screen.ppm */
 };
 void trial_result_free(struct trial_result *result);
 
 /*
  * -errno with a sentence if this node is the reason why nothing was found out. Ends the process
- * with EXIT_UNKNOWN if libvirt hangs.
+ * with EXIT_UNKNOWN if libvirt hangs. -ECANCELED: it has given way.
  */
 int trial_run(const struct trial *trial, struct trial_result *ret, struct buf *why);
+
+/* Removes the guest and the files that a killed trial has left. */
+int trial_sweep(const char *libvirt_uri, struct buf *why);
 
 #endif

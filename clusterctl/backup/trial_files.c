@@ -15,21 +15,24 @@
 #include "backup/keys.h"
 #include "base/mem.h"
 #include "clusterctl/backup/disk_server.h"
-#include "domain/sandbox.h"
+#include "process/clock.h"
 
 /* QEMU chooses this place for the overlays of --snapshot. */
 #define OVERLAYS "/var/tmp"
-#define TPM_ROOT "/var/lib/libvirt/swtpm"
-#define TPM_HOME TPM_ROOT "/" SANDBOX_UUID
+#define TPM_ROOT SANDBOX_TPM_ROOT
+#define TPM_HOME SANDBOX_TPM_HOME
 #define TPM_STATE TPM_HOME "/tpm2"
 
 enum {
 	COPY_MAX_MIB = 256,
 	RESERVE_MIB = 1024,
+	LOCK_MS = 3000, /* the removal of a killed trial's remains takes the lock briefly */
+	LOCK_LOOK_MS = 50,
 };
 
 struct trial_files {
 	int lock;
+	bool is_guest_gone;
 	struct disk_server *servers;
 	size_t servers_n;
 };
@@ -71,6 +74,18 @@ static int make_passage(const char *path, struct buf *why)
 	return 0;
 }
 
+static bool take_lock(int lock)
+{
+	const uint64_t end_ms = clock_ms() + LOCK_MS;
+
+	while (flock(lock, LOCK_EX | LOCK_NB) < 0) {
+		if (clock_ms() >= end_ms)
+			return false;
+		clock_sleep(LOCK_LOOK_MS);
+	}
+	return true;
+}
+
 int trial_files_open(struct trial_files **ret, struct buf *why)
 {
 	int r = make_passage(TRIAL_DIRECTORY, why), lock;
@@ -80,11 +95,16 @@ int trial_files_open(struct trial_files **ret, struct buf *why)
 	lock = open(TRIAL_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (lock < 0)
 		return cannot("opened", TRIAL_DIRECTORY, why);
-	if (flock(lock, LOCK_EX | LOCK_NB) < 0) {
+	if (!take_lock(lock)) {
 		close(lock);
 		buf_append_str(why, "this node is already test-booting another backup; wait, or "
 			       "use another node");
 		return -EBUSY;
+	}
+	if (mknod(SANDBOX_MARK, S_IFREG | 0600, 0) < 0 && errno != EEXIST) {
+		r = cannot("created", SANDBOX_MARK, why);
+		close(lock);
+		return r;
 	}
 	remove_copies();
 	*ret = mem_new(struct trial_files);
@@ -92,11 +112,18 @@ int trial_files_open(struct trial_files **ret, struct buf *why)
 	return 0;
 }
 
+void trial_files_note_guest_gone(struct trial_files *files)
+{
+	files->is_guest_gone = true;
+}
+
 void trial_files_close(struct trial_files *files)
 {
 	for (size_t i = 0; i < files->servers_n; i++)
 		disk_server_stop(&files->servers[i]);
 	remove_copies();
+	if (files->is_guest_gone)
+		unlink(SANDBOX_MARK);
 	close(files->lock);
 	free(files->servers);
 	free(files);

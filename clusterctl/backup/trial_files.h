@@ -4,7 +4,7 @@
  *
  * QEMU never opens a file of the store, which only root can read and libvirt would give away.
  * qemu-nbd serves each disk with an overlay that has no name, and ends with clusterctl. Smaller
- * files are copied. The next trial removes the copies that a killed one has left.
+ * files are copied. The daemon has the copies removed that a killed trial has left.
  */
 #ifndef CLUSTERCTL_BACKUP_TRIAL_FILES_H
 #define CLUSTERCTL_BACKUP_TRIAL_FILES_H
@@ -14,8 +14,9 @@
 #include "backup/point.h"
 #include "base/buf.h"
 #include "base/cleanup.h"
+#include "domain/sandbox.h"
 
-#define TRIAL_DIRECTORY "/run/clusterd-verify"
+#define TRIAL_DIRECTORY SANDBOX_DIRECTORY
 #define TRIAL_NVRAM TRIAL_DIRECTORY "/nvram"
 #define TRIAL_KERNEL TRIAL_DIRECTORY "/kernel"
 #define TRIAL_INITRD TRIAL_DIRECTORY "/initrd"
@@ -25,6 +26,8 @@ struct trial_files;
 /* All functions that can fail give -errno and a sentence. -EBUSY: another trial runs here. */
 int trial_files_open(struct trial_files **ret, struct buf *why);
 void trial_files_close(struct trial_files *files);
+/* libvirt has confirmed that the test guest is gone, so the daemon need not look after it. */
+void trial_files_note_guest_gone(struct trial_files *files);
 DEFINE_CLEANUP(struct trial_files *, trial_files_close);
 
 /* from: no symbolic link; to: one of the paths above. */

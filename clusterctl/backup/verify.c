@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "clusterctl/backup/find_vms.h"
+#include "clusterctl/backup/rehearsal.h"
 #include "clusterctl/backup/trial.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/vm/definition.h"
@@ -20,21 +21,22 @@
 #include "file/file.h"
 #include "process/clock.h"
 
-enum {
-	AGENT_MS = 5 * 60 * 1000,
-	SPARE_MIB = 512, /* for QEMU itself, and qemu-nbd */
-};
+enum { AGENT_MS = 5 * 60 * 1000 };
 
 struct verdict {
 	const char *how; /* as backup/point.h has it */
 	bool ok;
 	struct buf text;
+	struct buf of_screen; /* a clause that goes behind the text */
 	char *screenshot;
+	struct trial_result trial;
 };
 
 static void verdict_free(struct verdict *verdict)
 {
 	buf_free(&verdict->text);
+	buf_free(&verdict->of_screen);
+	trial_result_free(&verdict->trial);
 	free(verdict->screenshot);
 }
 
@@ -120,12 +122,12 @@ static int check_memory(struct ctl *ctl, uint64_t guest_mib, struct buf *why)
 	uint64_t free_mib = available < unpromised ? available : unpromised;
 	char wanted[TEXT_QUANTITY_SIZE], left[TEXT_QUANTITY_SIZE];
 
-	if (free_mib >= guest_mib + SPARE_MIB)
+	if (free_mib >= guest_mib + SANDBOX_SPARE_MIB)
 		return 0;
 	return backup_fail(why, -ENOMEM,
 			   "the test boot needs %s of memory, but this node has only %s to spare; "
 			   "use another node, or --sums to verify only the checksums",
-			   text_format_mib(wanted, guest_mib + SPARE_MIB),
+			   text_format_mib(wanted, guest_mib + SANDBOX_SPARE_MIB),
 			   text_format_mib(left, free_mib));
 }
 
@@ -158,17 +160,31 @@ static int check_kernel(struct ctl *ctl, const struct backup_point *point,
 
 /* ---------------------------------------------------------------- booting */
 
+struct test_guest {
+	const struct ctl *ctl;
+	uint64_t memory_mib;
+};
+
+static bool must_give_way(void *context, struct buf *why)
+{
+	const struct test_guest *guest = context;
+
+	return rehearsal_must_give_way(guest->ctl, guest->memory_mib, why);
+}
+
 static int run_trial(struct ctl *ctl, const struct backup_point *point, const char *xml,
 		     const struct sandbox_needs *needs, struct trial_result *ret, struct buf *why)
 {
 	_cleanup_(conf_free) struct conf conf = { 0 };
+	struct test_guest guest = { ctl, needs->memory_mib };
 	char conf_why[CONF_WHY_SIZE];
 
 	conf_of_node(&conf, conf_why);
 	return trial_run(&(struct trial){ .libvirt_uri = conf.libvirt_uri, .definition = xml,
 					  .point = point, .has_tpm = needs->has_tpm,
 					  .kernel = needs->kernel, .initrd = needs->initrd,
-					  .timeout_ms = ctl->timeout_ms ?: AGENT_MS },
+					  .timeout_ms = ctl->timeout_ms ?: AGENT_MS,
+					  .must_give_way = must_give_way, .context = &guest },
 			 ret, why);
 }
 
@@ -203,10 +219,11 @@ static void keep_screen(const struct backup_point *point, const struct trial_res
 	int r = screen->len ? backup_file_write(path, screen->data, screen->len) : -ENODATA;
 
 	if (r < 0) {
-		buf_printf(&verdict->text, "; the screenshot could not be saved: %s", strerror(-r));
+		buf_printf(&verdict->of_screen, "; the screenshot could not be saved: %s",
+			   strerror(-r));
 		return;
 	}
-	buf_printf(&verdict->text, "; a screenshot is in %s%s", path,
+	buf_printf(&verdict->of_screen, "; a screenshot is in %s%s", path,
 		   backup_point_is_encrypted(point) ? " on the node that ran the test" : "");
 	verdict->screenshot = steal_ptr(path);
 }
@@ -231,25 +248,70 @@ static void judge(const struct backup_point *point, bool has_agent,
 			   "the guest was still running after %s, but has no guest agent to "
 			   "confirm that it booted",
 			   took);
-	if (result->end == TRIAL_SILENT)
-		keep_screen(point, result, verdict);
 }
 
-static int boot(struct ctl *ctl, const struct backup_point *point, bool has_agent,
-		struct verdict *verdict, struct buf *why)
+/* plan: NULL if the boot is no rehearsal. */
+static int boot(struct ctl *ctl, const struct backup_point *point, const json_t *plan,
+		bool has_agent, struct verdict *verdict, struct buf *why)
 {
 	_cleanup_(sandbox_needs_free) struct sandbox_needs needs = { 0 };
-	_cleanup_(trial_result_free) struct trial_result result = { 0 };
 	_cleanup_(buf_free) struct buf xml = { 0 };
+	struct trial_result *result = &verdict->trial;
 	int r = backup_point_get(point, BACKUP_DEFINITION, DOMAIN_XML_MAX, &xml, why);
 
+	if (ctl->live)
+		ctl_say("Booting the guest without a network …");
+	job_step(0, "booting the guest");
 	r = r ?: sandbox_read_needs(buf_str(&xml), xml.len, &needs, why);
 	r = r ?: check_kernel(ctl, point, &needs, why);
 	r = r ?: check_memory(ctl, needs.memory_mib, why);
-	r = r ?: run_trial(ctl, point, buf_str(&xml), &needs, &result, why);
-	if (r == 0)
-		judge(point, has_agent, &result, verdict);
-	return r;
+	r = r ?: rehearsal_give_cpu(plan, &xml, why);
+	r = r ?: run_trial(ctl, point, buf_str(&xml), &needs, result, why);
+	if (r < 0)
+		return r;
+	judge(point, has_agent || field_is(plan, "ready", "agent"), result, verdict);
+	if (result->end == TRIAL_SILENT ||
+	    (result->end == TRIAL_ANSWERED && rehearsal_needs_network(plan)))
+		keep_screen(point, result, verdict);
+	return 0;
+}
+
+/* ---------------------------------------------------------------- the rehearsal */
+
+/* An older point, or a copy in another directory, says little of the VM as it is today. */
+static json_t *plan_of_rehearsal(struct ctl *ctl, const char *vm, const struct backup_point *point,
+				 const struct backup_catalogue *all, enum verify_scope scope)
+{
+	const struct backup_point *newest = backup_catalogue_newest(all);
+
+	if (scope == VERIFY_BOOT || (scope == VERIFY_ALL && !cli_has(ctl->call, "from") && newest &&
+				     newest->sequence == point->sequence))
+		return rehearsal_ask(ctl, vm);
+	return NULL;
+}
+
+static const char *word_of(const struct verdict *verdict)
+{
+	return verdict->ok ? "passed"
+	       : strcmp(verdict->how, BACKUP_BY_SCREEN) == 0 ? "unknown" : "failed";
+}
+
+/* A backup is good if its guest boots. A failover also needs the service that ready= names. */
+static bool report(struct ctl *ctl, const json_t *plan, const struct backup_point *point,
+		   const struct verdict *verdict, const char **ret_word, struct buf *text,
+		   struct ctl_error *ret_error)
+{
+	bool is_unjudged = verdict->ok && rehearsal_needs_network(plan);
+
+	buf_append_str(text, buf_str(&verdict->text));
+	if (is_unjudged)
+		buf_printf(text, ", but ready=%s cannot be checked without a network",
+			   field_text(plan, "ready"));
+	*ret_word = is_unjudged ? "unknown" : word_of(verdict);
+	return rehearsal_report(ctl, plan, point,
+				&(struct rehearsal_result){ *ret_word, buf_str(text),
+							    verdict->screenshot, &verdict->trial },
+				ret_error);
 }
 
 /* ---------------------------------------------------------------- all of it */
@@ -268,47 +330,80 @@ static void record(const struct backup_point *point, const struct verdict *verdi
 		ctl_say("Cannot save this result in the restore point: %s", buf_str(&why));
 }
 
-bool verify_point(struct ctl *ctl, const struct backup_point *point,
-		  const struct backup_catalogue *all, bool only_sums, json_t **ret,
-		  struct ctl_error *ret_error)
+/* 1: the guest is still to be booted. */
+static int check_sums(struct ctl *ctl, const struct backup_point *point, enum verify_scope scope,
+		      struct verdict *verdict, struct buf *why)
 {
-	_cleanup_(verdict_free) struct verdict verdict = { .how = BACKUP_BY_SUMS };
-	_cleanup_(buf_free) struct buf why = { 0 };
-	const char *undone = "read";
 	int r;
 
+	if (scope == VERIFY_BOOT)
+		return 1;
+	/* The sums may take hours, and the storage has more urgent work. */
+	if (scope == VERIFY_ALL && rehearsal_must_give_way(ctl, 0, why))
+		return -ECANCELED;
 	if (ctl->live)
 		ctl_say("Verifying the checksums of restore point %s of %s …",
 			point->name, point->vm);
 	job_step(backup_sums_bytes(point), "verifying checksums");
-	r = backup_sums_check(point, &(struct backup_progress){ job_advance }, &why);
+	r = backup_sums_check(point, &(struct backup_progress){ job_advance }, why);
 	if (r == -EBADMSG) {
-		buf_append_str(&verdict.text, buf_str(&why));
-		r = 0;
-	} else if (r == 0 && only_sums) {
-		buf_append_str(&verdict.text, "all files match their checksums");
-		verdict.ok = true;
-	} else if (r == 0) {
-		if (ctl->live)
-			ctl_say("Booting the guest without a network …");
-		undone = "booted";
-		job_step(0, "booting the guest");
-		r = boot(ctl, point, had_agent(point, all), &verdict, &why);
+		buf_append_str(&verdict->text, buf_str(why));
+		return 0;
+	}
+	if (r < 0 || scope == VERIFY_ALL)
+		return r ?: 1;
+	buf_append_str(&verdict->text, "all files match their checksums");
+	verdict->ok = true;
+	return 0;
+}
+
+static json_t *row_of(const char *word, const struct buf *text, const struct verdict *verdict)
+{
+	return json_pack("{s:s,s:o?,s:o?}", "result", word, "text", json_string(buf_str(text)),
+			 "screenshot",
+			 verdict->screenshot ? json_string(verdict->screenshot) : NULL);
+}
+
+bool verify_point(struct ctl *ctl, const char *vm, const struct backup_point *point,
+		  const struct backup_catalogue *all, enum verify_scope scope, json_t **ret,
+		  struct ctl_error *ret_error)
+{
+	_cleanup_(verdict_free) struct verdict verdict = { .how = BACKUP_BY_SUMS };
+	_cleanup_(buf_free) struct buf why = { 0 }, seen = { 0 };
+	_cleanup_(ctl_error_free) struct ctl_error unrecorded = { 0 };
+	json_auto_t *plan = NULL;
+	const char *word = NULL;
+	int r = check_sums(ctl, point, scope, &verdict, &why);
+	bool boots = r == 1;
+
+	if (boots) {
+		plan = plan_of_rehearsal(ctl, vm, point, all, scope);
+		r = boot(ctl, point, plan, had_agent(point, all), &verdict, &why);
 	}
 	if (r < 0) {
-		*ret_error = ctl_error_make(EXIT_FAILED, "not-ready",
-					    "restore point %s of %s cannot be %s: %s",
-					    point->name, point->vm, undone, buf_str(&why));
+		*ret_error = ctl_error_make(r == -ECANCELED ? EXIT_UNKNOWN : EXIT_FAILED,
+					    "not-ready", "restore point %s of %s cannot be %s: %s",
+					    point->name, point->vm,
+					    boots || r == -ECANCELED ? "booted" : "read",
+					    buf_str(&why));
 		return false;
 	}
 	job_no_return();
+	if (scope == VERIFY_BOOT) {
+		if (!report(ctl, plan, point, &verdict, &word, &seen, ret_error))
+			return false;
+		*ret = row_of(word, &seen, &verdict);
+		return true;
+	}
+	/* The cluster may have removed the VM, or never had it. */
+	if (field_true(plan, "can_record") &&
+	    !report(ctl, plan, point, &verdict, &word, &seen, &unrecorded) &&
+	    unrecorded.exit != EXIT_NO_SUCH)
+		ctl_say("Cannot record this result as a rehearsal: %s", unrecorded.text);
+	buf_append_str(&verdict.text, buf_str(&verdict.of_screen));
 	record(point, &verdict);
 	if (!verdict.ok && strcmp(verdict.how, BACKUP_BY_SCREEN) != 0)
 		store_tell_bad_point(ctl, point, all, buf_str(&verdict.text));
-	*ret = json_pack("{s:s,s:o?,s:o?}", "result",
-			 verdict.ok ? "passed"
-			 : strcmp(verdict.how, BACKUP_BY_SCREEN) == 0 ? "unknown" : "failed",
-			 "text", json_string(buf_str(&verdict.text)), "screenshot",
-			 verdict.screenshot ? json_string(verdict.screenshot) : NULL);
+	*ret = row_of(word_of(&verdict), &verdict.text, &verdict);
 	return true;
 }

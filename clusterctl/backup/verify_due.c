@@ -9,12 +9,12 @@ enum {
 	STEP_IN_MS = 36 * HOUR_MS,
 };
 
-bool verify_is_due(uint64_t verified_ms, uint64_t oldest_ms, uint64_t now_ms, bool is_leader)
+bool verify_is_due(uint64_t verified_ms, uint64_t oldest_ms, uint64_t now_ms, bool is_chosen)
 {
 	/* A date far in the future comes from a wrong clock, and would end all verifications. */
 	bool is_known = verified_ms && verified_ms <= now_ms + SLACK_MS;
 
-	if (is_leader)
+	if (is_chosen)
 		return !is_known || now_ms >= verified_ms + DUE_MS;
 	return now_ms >= (is_known ? verified_ms + DUE_MS : oldest_ms) + STEP_IN_MS;
 }

@@ -23,6 +23,7 @@ enum { REPORTER_MS = 5000 };	/* the command waits so long for its start or end t
 static struct job_board *board;
 static int reporter_fd = -1;
 static bool owes_json, has_progress_line;
+static const char *adopted_key;
 static char present_vm[WIRE_NAME_MAX + 1];	/* in a job for several VMs; else "" */
 
 /* ---- signals ---- */
@@ -103,6 +104,7 @@ static void open_job(struct ctl *ctl, const char *vm)
 	board = shared;
 	board->has_many = ctl->has_many;
 	board->kind = ctl->call->command->job;
+	board->key = adopted_key;
 	snprintf(board->subject, sizeof(board->subject), "%s", ctl->has_many ? "several VMs" : vm);
 	snprintf(board->step, sizeof(board->step), "starting");
 	owes_json = cli_has(ctl->call, "json");
@@ -128,6 +130,12 @@ void job_begin(struct ctl *ctl, const char *vm)
 	board->is_past_return = false;
 	signal(JOB_CANCEL_SIGNAL, obey_cancel);
 	obey_cancel(0);
+}
+
+void job_adopt(struct ctl *ctl, const char *vm, const char *key)
+{
+	adopted_key = key;
+	job_begin(ctl, vm);
 }
 
 void job_step(uint64_t total, const char *format, ...)

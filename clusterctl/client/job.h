@@ -19,6 +19,9 @@
  */
 void job_begin(struct ctl *ctl, const char *vm);
 
+/* The same for a job that the cluster has on record already, and has started this command for. */
+void job_adopt(struct ctl *ctl, const char *vm, const char *key);
+
 /* Names the present step, such as "copying vda", and the bytes that it has; 0 if unknown. */
 void job_step(uint64_t total, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Sets how many bytes of the step are done. */

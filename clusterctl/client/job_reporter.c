@@ -184,7 +184,11 @@ int job_reporter_start(struct job_board *board, const char *daemon_socket)
 	int pair[2], error;
 	pid_t pid;
 
-	snprintf(reporter.key, sizeof(reporter.key), "%016" PRIx64, ctl_random_number());
+	reporter.may_be_recorded = board->key != NULL;
+	if (board->key)
+		snprintf(reporter.key, sizeof(reporter.key), "%s", board->key);
+	else
+		snprintf(reporter.key, sizeof(reporter.key), "%016" PRIx64, ctl_random_number());
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
 	pid = fork();

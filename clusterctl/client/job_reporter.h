@@ -18,6 +18,7 @@ enum { JOB_LINE_SIZE = 200, JOB_TEXT_SIZE = 700 };
 /* The memory that a command shares with its reporter. The last byte of each text stays 0. */
 struct job_board {
 	const char *kind;
+	const char *key;		/* NULL: the reporter draws one */
 	char subject[JOB_LINE_SIZE], step[JOB_LINE_SIZE], advice[JOB_LINE_SIZE];
 	char said[JOB_TEXT_SIZE];	/* since the step began */
 	char summary[JOB_TEXT_SIZE];

@@ -396,6 +396,28 @@ static void lines_of_outage(struct table *table, const json_t *vm)
 			   field_number(vm, "back_s"), *warning ? ": " : "", warning);
 }
 
+static void line_of_rehearsal(struct table *table, const json_t *vm)
+{
+	const json_t *last = json_object_get(vm, "rehearsal");
+	_cleanup_(buf_free) struct buf more = { 0 };
+	char time[SHOW_TIME_SIZE];
+
+	if (field_true(last, "is_estimate"))
+		buf_append_str(&more, "; the outage counts this boot as an estimate");
+	if (*field_text(last, "screenshot"))
+		buf_printf(&more, "; see clusterctl vm rehearsal-screen %s",
+			   field_text(vm, "name"));
+	if (json_is_object(last))
+		show_linef(table, "rehearsed", "%s on %s%s: %s: %s%s",
+			   show_time(time, field_number(last, "at_ms")),
+			   *field_text(last, "node_name") ? field_text(last, "node_name")
+							  : "a removed node",
+			   field_true(last, "on_failover_node") ? "" : ", not its failover node",
+			   field_text(last, "result"), field_text(last, "text"), buf_str(&more));
+	else if (last && json_is_object(json_object_get(vm, "outage")))
+		show_line(table, "rehearsed", "never");
+}
+
 static void line_of_pending(struct table *table, const json_t *vm)
 {
 	const char *name = field_text(vm, "name"), *what = field_text(vm, "pending");
@@ -470,6 +492,7 @@ static void lines_of_state(struct table *table, const json_t *vm)
 	show_line(table, "saved in", field_text(vm, "image"));
 	line_of_protection(table, json_object_get(vm, "protected"));
 	lines_of_outage(table, vm);
+	line_of_rehearsal(table, vm);
 	if (field_number(vm, "tries") && !given_up)
 		show_linef(table, "failures", "%" JSON_INTEGER_FORMAT, field_number(vm, "tries"));
 	if (field_number(vm, "op"))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm backup verify: of one point, or of the newest one of each VM that is due. */
+/* vm backup verify: of one point, of the newest one of each VM that is due, or on an order. */
 #include <stdio.h>
 
 #include "api/json_field.h"
@@ -7,14 +7,17 @@
 #include "backup/headers.h"
 #include "base/mem.h"
 #include "clusterctl/backup/find_point.h"
+#include "clusterctl/backup/rehearsal.h"
 #include "clusterctl/backup/unlock.h"
 #include "clusterctl/backup/verify.h"
 #include "clusterctl/backup/verify_due.h"
 #include "clusterctl/cli/table.h"
 #include "clusterctl/client/job.h"
 #include "clusterctl/cmdtable/commands.h"
+#include "conf/conf.h"
 #include "file/file.h"
 #include "process/clock.h"
+#include "process/priority.h"
 
 struct subject {
 	struct found_point found;
@@ -52,6 +55,9 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 {
 	const struct backup_point *point = subject->found.point;
 	_cleanup_(freep) char *text = NULL, *line = NULL;
+	const enum verify_scope scope = cli_has(ctl->call, "sums")  ? VERIFY_SUMS
+					: cli_has(ctl->call, "job") ? VERIFY_BOOT
+								    : VERIFY_ALL;
 
 	if (!cli_has(ctl->call, "plan") && !cli_has(ctl->call, "sums") &&
 	    !unlock_point(ctl, point, ret_error))
@@ -60,7 +66,7 @@ static bool subject_verify(struct ctl *ctl, const struct subject *subject, json_
 	if (cli_has(ctl->call, "plan"))
 		*ret = json_pack("{s:s,s:s,s:n}", "result", "planned", "text",
 				 "the restore point would be verified", "screenshot");
-	else if (!verify_point(ctl, point, &subject->all, cli_has(ctl->call, "sums"), ret,
+	else if (!verify_point(ctl, subject->found.name, point, &subject->all, scope, ret,
 			       ret_error))
 		return false;
 	json_object_set_new(*ret, "vm", json_string(subject->found.name));
@@ -97,7 +103,7 @@ static int verify_one(struct ctl *ctl)
 
 /* ---------------------------------------------------------------- those that are due */
 
-static bool subject_is_due(const struct subject *subject, bool is_leader)
+static bool subject_is_due(const struct subject *subject, bool is_chosen)
 {
 	uint64_t oldest_ms = subject->found.point->at_ms;
 
@@ -105,7 +111,19 @@ static bool subject_is_due(const struct subject *subject, bool is_leader)
 		if (!subject->all.points[i]->flaw && subject->all.points[i]->at_ms < oldest_ms)
 			oldest_ms = subject->all.points[i]->at_ms;
 	return verify_is_due(verify_last_boot_ms(&subject->all), oldest_ms, clock_wall_ms(),
-			     is_leader);
+			     is_chosen);
+}
+
+/* The failover node verifies a VM if it can, and else the leader. */
+static bool is_chosen_for(struct ctl *ctl, const json_t *vm, bool is_leader)
+{
+	/* An older daemon has neither that field nor the question. */
+	bool has_plan = json_object_get(vm, "rehearsal") && !cli_has(ctl->call, "from");
+	json_auto_t *plan = has_plan ? rehearsal_ask(ctl, field_text(vm, "name")) : NULL;
+
+	if (!field_true(plan, "can_record") || *field_text(plan, "why"))
+		return is_leader;
+	return rehearsal_is_on_failover_node(plan);
 }
 
 /* After a change of backup_to, its points are in another store than its present one. */
@@ -135,16 +153,22 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 					  .store = field_text(backup, "store") };
 	_cleanup_(subject_free) struct subject subject = { 0 };
 	struct ctl_error error = { 0 };
+	bool is_found, is_chosen;
 	json_t *row = NULL;
 
 	/* A cluster without backups has no store to be asked. */
 	if (!query.from && !json_is_object(json_object_get(backup, "last")))
 		return NULL;
-	if (subject_find(ctl, &query, &subject, &error) &&
-	    (!subject_is_due(&subject, is_leader) || subject_verify(ctl, &subject, &row, &error)))
+	is_found = subject_find(ctl, &query, &subject, &error);
+	/* The choice costs the daemon a plan, so it is made only for a VM that needs one. */
+	if (is_found && !subject_is_due(&subject, true) && !subject_is_due(&subject, false))
+		return NULL;
+	is_chosen = is_chosen_for(ctl, vm, is_leader);
+	if (is_found &&
+	    (!subject_is_due(&subject, is_chosen) || subject_verify(ctl, &subject, &row, &error)))
 		return row;
 	if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
-		if (is_leader && !cli_has(ctl->call, "plan"))
+		if (is_chosen && !cli_has(ctl->call, "plan"))
 			tell_not_verified(ctl, query.name, &error);
 		ctl_say("the backup of %s was not verified: %s",
 			field_text(vm, "name"), error.text);
@@ -209,4 +233,31 @@ int cmd_vm_backup_verify(struct ctl *ctl, const struct cli_call *call)
 			       "--due test-boots a restore point of each VM that is due: omit %s",
 			       cli_word(call, 0) ?: "--sums");
 	return ctl_fail(ctl, &error);
+}
+
+/* ---------------------------------------------------------------- for the daemon */
+
+static int sweep(struct ctl *ctl)
+{
+	_cleanup_(conf_free) struct conf conf = { 0 };
+	_cleanup_(buf_free) struct buf why = { 0 };
+	char conf_why[CONF_WHY_SIZE];
+	struct ctl_error error;
+
+	conf_of_node(&conf, conf_why);
+	if (trial_sweep(conf.libvirt_uri, &why) == 0)
+		return EXIT_OK;
+	error = ctl_error_make(EXIT_FAILED, "failed", "%s", buf_str(&why));
+	return ctl_fail(ctl, &error);
+}
+
+int cmd_rehearse_here(struct ctl *ctl, const struct cli_call *call)
+{
+	/* It has inherited the daemon's protection from the memory killer. */
+	priority_give_way();
+	ctl->end_ms = 0;
+	if (!cli_has(call, "job") || !cli_word(call, 0))
+		return sweep(ctl);
+	job_adopt(ctl, cli_word(call, 0), cli_value(call, "job"));
+	return verify_one(ctl);
 }

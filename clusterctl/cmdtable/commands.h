@@ -34,6 +34,7 @@ extern const char *const rule_kinds[];
 command_fn cmd_vm_backup_now, cmd_vm_backup_cancel;
 command_fn cmd_vm_backup_list, cmd_vm_backup_restore, cmd_vm_backup_remove;
 command_fn cmd_vm_backup_verify, cmd_vm_backup_mount, cmd_vm_backup_unmount;
+command_fn cmd_vm_rehearse, cmd_vm_rehearsal_screen, cmd_rehearse_here;
 command_fn cmd_files_open, cmd_files_ask;
 command_fn cmd_vm_backup_pin, cmd_vm_backup_unpin, cmd_vm_backup_note, cmd_vm_backup_encrypt;
 command_fn cmd_backup_policy_list, cmd_backup_policy_set, cmd_backup_policy_remove;

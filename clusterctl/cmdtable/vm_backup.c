@@ -125,6 +125,35 @@ static const struct cli_command commands[] = {
 			   "  clusterctl vm backup verify web1 2026-12-21 --sums",
 	},
 	{
+		.words = "vm rehearse",
+		.args = { { "NAME", CLI_VM, CLI_ONE } },
+		.options = {
+			{ "no-freeze", NULL, "do not freeze the guest's file systems, so that it "
+					     "boots as after a crash" },
+			{ "timeout", "TIME", "wait this long for the guest agent (default: 5m)",
+			  CLI_TIME },
+			ONLY_PLAN,
+		},
+		.run = cmd_vm_rehearse,
+		.brief = "test whether a VM would boot after a failover",
+		.help = "Backs up a VM, and boots a copy of the new restore point without a "
+			"network, on the node where the VM would restart after a failure. The VM "
+			"keeps running. The exit status is 1 if the guest does not come up, and 6 "
+			"if that cannot be judged.",
+		.example = "  clusterctl vm rehearse web1\n"
+			   "  clusterctl vm rehearse tag=prod",
+	},
+	{
+		.words = "vm rehearsal-screen",
+		.args = { { "NAME", CLI_VM, CLI_ONE }, { "FILE", CLI_FILE, CLI_OPTIONAL } },
+		.flags = CLI_ONE_VM,
+		.run = cmd_vm_rehearsal_screen,
+		.brief = "save the screen of a guest that did not come up",
+		.help = "Saves the picture that the last rehearsal of a VM took of the guest's "
+			"screen, by default as NAME-rehearsal.png in the current directory.",
+		.example = "  clusterctl vm rehearsal-screen web1",
+	},
+	{
 		.words = "vm backup mount",
 		.args = { { "NAME", CLI_VM, CLI_ONE }, { "POINT", CLI_TEXT, CLI_OPTIONAL },
 			  { "DIR", CLI_FILE, CLI_ONE } },
@@ -254,6 +283,19 @@ static const struct cli_command commands[] = {
 		.brief = "remove the backup schedule of a tag",
 		.help = "Removes a backup policy. The restore points of its VMs are kept.",
 		.example = "  clusterctl backup-policy remove prod",
+	},
+	{
+		.words = "__rehearse",
+		.args = { { "NAME", CLI_TEXT, CLI_OPTIONAL }, { "POINT", CLI_TEXT, CLI_OPTIONAL } },
+		.options = {
+			{ "job", "KEY", "the job that orders the test boot" },
+			{ "timeout", "TIME", "wait this long for the guest agent", CLI_TIME },
+		},
+		.flags = CLI_HIDDEN,
+		.job = "verify",
+		.run = cmd_rehearse_here,
+		.brief = "boot a restore point for vm rehearse",
+		.help = "clusterd runs it. Without a job, it removes what a killed test boot left.",
 	},
 	{
 		.words = "__files-open",

@@ -17,7 +17,7 @@ enum { COMMAND_WORDS_MAX = 3 };
 static const char *const impossible[] = {
 	"vm console", "vm screen", "vm edit", "create", "join", "cluster restore",
 	"node confirm-dead", "relay", "help", "peer answer", "__complete", "__session",
-	"__maintain", "validate guests", "report", NULL
+	"__maintain", "__rehearse", "validate guests", "report", NULL
 };
 
 static bool is_among(const struct cli_command *command, const char *const *list)

@@ -2,8 +2,10 @@
 #include "clusterd/control/helpers.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,11 +16,13 @@
 #include "base/mem.h"
 #include "clusterd/agent_process.h"
 #include "clusterd/log.h"
+#include "domain/sandbox.h"
 #include "join/pki.h"
 #include "process/clock.h"
 
 enum { RESTART_MS = 2000, REMIND_MS = 10000, KEPT_FOR_COMMANDS = 8 };
 enum { KEYS_LOOK_MS = 5000, KEYS_AGAIN_MS = 3600 * 1000 };
+enum { REMAINS_LOOK_MS = 5000 };
 
 struct helpers {
 	const struct runtime *runtime;
@@ -37,6 +41,13 @@ struct helpers {
 		uint64_t files, started_ms;
 		bool is_rekeying;
 	} keys;
+
+	struct {
+		struct agent_process *command, *sweeper;
+		uint64_t op;	/* the last job whose command was started */
+		struct runtime_timer look;
+		bool is_tended;
+	} rehearsal;
 };
 
 struct helpers *helpers_new(const struct runtime *runtime, const char *agent_dir,
@@ -60,6 +71,9 @@ void helpers_free(struct helpers *helpers)
 	agent_process_leave(helpers->systemctl);
 	runtime_timer_stop(helpers->runtime, &helpers->keys.look);
 	agent_process_leave(helpers->keys.agent);
+	runtime_timer_stop(helpers->runtime, &helpers->rehearsal.look);
+	agent_process_leave(helpers->rehearsal.command);
+	agent_process_leave(helpers->rehearsal.sweeper);
 	free(helpers->clusterctl);
 	free(helpers);
 }
@@ -256,4 +270,65 @@ void helpers_tend_keys(struct helpers *helpers, const char *secret_key, bool is_
 	helpers->keys.secret_key = secret_key;
 	helpers->keys.is_rekeying = is_rekeying;
 	runtime_timer_arm(helpers->runtime, &helpers->keys.look, 0, look_at_keys, helpers);
+}
+
+static bool has_remains_of_trial(void)
+{
+	bool is_running;
+	int lock;
+
+	if (!stamp_of(SANDBOX_MARK) && !stamp_of(SANDBOX_TPM_HOME))
+		return false;
+	lock = open(SANDBOX_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (lock < 0)
+		return errno == ENOENT;
+	is_running = flock(lock, LOCK_SH | LOCK_NB) < 0;
+	close(lock);
+	return !is_running;
+}
+
+/* order NULL: the command only removes remains. */
+static void start_rehearser(struct helpers *helpers, const Wire__TestBootAsk *order,
+			    struct agent_process **ret)
+{
+	static const struct agent_process_ops ops = { ignore_frame, on_session_dead };
+	_cleanup_(argv_free) struct argv argv = { 0 };
+
+	argv_add_all(&argv, helpers->clusterctl, "--socket", helpers->socket, "__rehearse", NULL);
+	if (order && order->timeout_s)
+		argv_addf(&argv, "--timeout=%us", order->timeout_s);
+	if (order)
+		argv_add_all(&argv, "--job", order->key, "--", order->name, order->point, NULL);
+	if (agent_process_spawn(helpers->runtime, &argv, &ops, ret, ret))
+		log_warning("rehearsal not started");
+}
+
+static void look_for_remains(void *context)
+{
+	struct helpers *helpers = context;
+
+	runtime_timer_fired(&helpers->rehearsal.look);
+	runtime_timer_arm(helpers->runtime, &helpers->rehearsal.look, REMAINS_LOOK_MS,
+			  look_for_remains, helpers);
+	if (!helpers->rehearsal.sweeper && has_remains_of_trial())
+		start_rehearser(helpers, NULL, &helpers->rehearsal.sweeper);
+}
+
+void helpers_tend_rehearsal(struct helpers *helpers, const Wire__Operation *order)
+{
+	if (!helpers)
+		return;
+	if (!helpers->rehearsal.is_tended)
+		runtime_timer_arm(helpers->runtime, &helpers->rehearsal.look, 0, look_for_remains,
+				  helpers);
+	helpers->rehearsal.is_tended = true;
+	if (order && order->id == helpers->rehearsal.op)
+		return;
+	/* A command whose job has ended may hang, and what it leaves is removed anyway. */
+	if (helpers->rehearsal.command)
+		agent_process_signal(helpers->rehearsal.command, SIGKILL);
+	if (!order || helpers->rehearsal.command)
+		return;
+	helpers->rehearsal.op = order->id;
+	start_rehearser(helpers, order->job->order, &helpers->rehearsal.command);
 }

@@ -5,10 +5,11 @@
 /*
  * Processes that are clients of the control socket themselves. A session does as root what a
  * client's role allows and its user cannot: it reaches a guest's screen, or files on volumes. The
- * notifier sends notifications.
+ * notifier sends notifications, and a rehearsal boots a restore point.
  */
 
 #include "clusterd/runtime.h"
+#include "wire/schema.pb-c.h"
 
 enum { HELPERS_SESSIONS_MAX = 64, HELPERS_READERS_MAX = 16 };
 /* The sessions of all users who have only grants for VMs, and those of each of them. */
@@ -43,6 +44,13 @@ void helpers_want_notifier(struct helpers *helpers, bool is_wanted);
  * daemon has given up, and must outlive the daemon's upgrade.
  */
 void helpers_want_maintainer(struct helpers *helpers, bool is_wanted);
+
+/*
+ * Runs the rehearsal that this job orders (core/backup/test_boot.h), once, and ends it when the job
+ * has ended; NULL: there is no order. Between rehearsals, it has the remains of a killed test boot
+ * removed.
+ */
+void helpers_tend_rehearsal(struct helpers *helpers, const Wire__Operation *order);
 
 /*
  * The agent for keys ends when it has nothing to do. So it is started while a rekey runs, when a

@@ -643,6 +643,7 @@ static const struct verb verbs[] = {
 	{ "operations", 0, 0, page_list, WIRE__TABLE__TABLE_OPERATION, &view_operation },
 	{ "operation", KEY_OPERATION, 0, page_operation },
 	{ "jobs", 0, 0, page_jobs },
+	{ "rehearsal", 0, KEY_NAME, read_rehearsal },
 	{ "incidents", 0, 0, page_list, WIRE__TABLE__TABLE_INCIDENT, &view_incident },
 	{ "events", 0, KEY_AFTER | KEY_LIMIT | KEY_FOLLOW | KEY_NAME, page_events,
 	  WIRE__TABLE__TABLE_EVENT, &view_event },

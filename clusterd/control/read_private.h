@@ -69,6 +69,9 @@ read_page_fn read_vm_history;
 /* read_balance.c */
 read_page_fn read_balance;
 
+/* read_rehearsal.c */
+read_page_fn read_rehearsal;
+
 /* read_survives.c */
 read_page_fn read_survives;
 

@@ -13,6 +13,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "clusterd/control/words.h"
+#include "clusterd/core/backup/test_boot.h"
 #include "clusterd/core/keys/rekey.h"
 #include "clusterd/core/maintain/maintenance.h"
 #include "clusterd/core/outside/outside.h"
@@ -180,6 +181,8 @@ void control_stepped(struct control *operator)
 	if (feature_level(core_state(operator->core)) >= FEATURE_REKEY)
 		helpers_tend_keys(operator->helpers, operator->config.secret_key,
 				  rekey_is_running(core_state(operator->core)));
+	helpers_tend_rehearsal(operator->helpers,
+			       test_boot_order(core_state(operator->core), operator->node));
 	helpers_want_maintainer(operator->helpers, standing.open &&
 		maintenance_has_work(maintenance_of(core_state(operator->core)), operator->node));
 }

@@ -11,6 +11,7 @@
 #include "base/spelling.h"
 #include "clusterd/core/audit/changes.h"
 #include "clusterd/core/audit/vm_history.h"
+#include "clusterd/core/backup/apply_backup.h"
 #include "clusterd/core/balance/apply_balance.h"
 #include "clusterd/core/balance/arbiter.h"
 #include "clusterd/core/job/apply_job.h"
@@ -77,6 +78,8 @@ static apply_fn *const handlers[] = {
 	[WIRE__COMMAND__BODY_DISK_MOVE_STEP] = apply_disk_move_step,
 	[WIRE__COMMAND__BODY_BACKUP_ASK] = apply_backup_ask,
 	[WIRE__COMMAND__BODY_BACKUP_STEP] = apply_backup_step,
+	[WIRE__COMMAND__BODY_TEST_BOOT_ASK] = apply_test_boot_ask,
+	[WIRE__COMMAND__BODY_TEST_BOOT_REPORT] = apply_test_boot_report,
 	[WIRE__COMMAND__BODY_PEER_SET] = apply_peer_set,
 	[WIRE__COMMAND__BODY_PEER_HEARD] = apply_peer_heard,
 	[WIRE__COMMAND__BODY_REPLICA_ASK] = apply_replica_ask,

@@ -20,6 +20,7 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/backup/apply_job.c \
 	%D%/backup/apply_policy.c \
 	%D%/backup/apply_tag_policy.c \
+	%D%/backup/apply_test_boot.c \
 	%D%/backup/backup.c \
 	%D%/backup/backup.h \
 	%D%/backup/cluster_backup.c \
@@ -28,6 +29,8 @@ noinst_LIBRARIES += %D%/libcore.a
 	%D%/backup/leader_backup.c \
 	%D%/backup/schedule.c \
 	%D%/backup/schedule.h \
+	%D%/backup/test_boot.c \
+	%D%/backup/test_boot.h \
 	%D%/balance/apply_balance.c \
 	%D%/balance/apply_balance.h \
 	%D%/balance/arbiter.c \
@@ -512,6 +515,8 @@ unit_tests += tests/unit/clusterd/core/backup/test_cluster_backup
 tests_unit_clusterd_core_backup_test_cluster_backup_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_jobs
 tests_unit_clusterd_core_backup_test_jobs_LDADD = tests/trace/libtrace.a $(LDADD)
+unit_tests += tests/unit/clusterd/core/backup/test_test_boot
+tests_unit_clusterd_core_backup_test_test_boot_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_policies
 tests_unit_clusterd_core_backup_test_policies_LDADD = tests/trace/libtrace.a $(LDADD)
 unit_tests += tests/unit/clusterd/core/backup/test_late_merge

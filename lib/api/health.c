@@ -887,6 +887,7 @@ struct health_check *health_begin(const json_t *status, const json_t *nodes)
 	judge_list(health_check, "tuning_problems", "tuning");
 	judge_list(health_check, "unfinished_networks", "network-change");
 	judge_list(health_check, "late_vms", "back");
+	judge_list(health_check, "failed_rehearsals", "rehearsal");
 	judge_list(health_check, "key_problems", "key");
 	judge_list(health_check, "stuck", "stuck");
 	about(health_check, "cluster-backup", "");

@@ -21,6 +21,14 @@
 #define SANDBOX_NAME "_clusterd-verify"
 #define SANDBOX_UUID "c1a57e4d-0000-4000-8000-766572696679"
 
+/* A trial locks this directory. The mark and the TPM's directory last until nothing is left. */
+#define SANDBOX_DIRECTORY "/run/clusterd-verify"
+#define SANDBOX_MARK SANDBOX_DIRECTORY ".used"
+#define SANDBOX_TPM_ROOT "/var/lib/libvirt/swtpm"
+#define SANDBOX_TPM_HOME SANDBOX_TPM_ROOT "/" SANDBOX_UUID
+
+enum { SANDBOX_SPARE_MIB = 512 }; /* for QEMU itself, and qemu-nbd */
+
 /* Strings are borrowed for the call. */
 struct sandbox_disk {
 	const char *target; /* vda */

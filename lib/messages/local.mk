@@ -89,6 +89,8 @@ noinst_LIBRARIES += %D%/libmessages.a
 	%D%/device_call.h \
 	%D%/half_dead.def \
 	%D%/half_dead.h \
+	%D%/test_boot.def \
+	%D%/test_boot.h \
 	%D%/trial.def \
 	%D%/trial.h \
 	%D%/tuning.def \

@@ -41,6 +41,7 @@
 #include "messages/survive.h"
 #include "messages/access.h"
 #include "messages/switch.h"
+#include "messages/test_boot.h"
 #include "messages/trial.h"
 #include "messages/tuning.h"
 #include "messages/vm.h"

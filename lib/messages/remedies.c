@@ -46,6 +46,7 @@ static const struct {
 	  FOR(CARRY_HAS_SNAPSHOTS, DISK_MOVE_HAS_SNAPSHOTS, SNAPSHOT_BUSY) },
 	{ "vm backup now {vm}", FOR(BACKUP_OVERDUE, BACKUP_SPOILT, BACKUP_GIVEN_UP) },
 	{ "vm backup cancel {vm}", FOR(BACKUP_UNDER_WAY) },
+	{ "vm rehearse {vm}", FOR(TEST_BOOT_PROBLEM) },
 	{ "replica resume {vm} --to {peer}", FOR(REPLICA_IS_PAUSED) },
 	{ "rule list", FOR(PLACE_APART, PLACE_APART_DOMAIN, PLACE_TOGETHER, PLACE_MUST_BE_APART) },
 	{ "node drain {node}", FOR(NODE_DRAIN_FIRST, POWER_TEST_TAKES_VMS, HALF_DISK_HANGS,

@@ -118,6 +118,7 @@ static const struct limit limits[] = {
 	{ NULL, "cpu_known", WIRE_SET_MAX, 0, false },
 	{ "CpuGiven", "require", WIRE_SET_MAX, 0, false },
 	{ "CpuGiven", "disable", WIRE_SET_MAX, 0, false },
+	{ "TestBoot", "screenshot", WIRE_PATH_MAX, 0, false },
 	{ NULL, "shared_paths", WIRE_PATH_MAX, 0, false },
 	{ "NodeFacts", "lacks", WIRE_PATH_MAX, 256, false },
 	{ NULL, "disk_names", WIRE_PATH_MAX, 0, false },

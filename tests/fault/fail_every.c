@@ -467,6 +467,14 @@ static void cancel_and_lose_job(void)
 	pass(100000);
 }
 
+static void rehearse(void)
+{
+	ask("{'test_boot_ask': {'name': 'aa', 'point': 'p', 'node': 'n1', 'key': 'r'}}");
+	ask("{'test_boot_report': {'uuid': 'aa', 'boot': {'result': 'failed', 'text': 'no', "
+	    "'point': 'p'}}}");
+	pass(100000);
+}
+
 static void try_new_keys(void)
 {
 	_cleanup_(freep) char *report = NULL;
@@ -484,6 +492,7 @@ static void try_new_keys(void)
 static void tell_of_half_dead_nodes(void)
 {
 	ask("{'feature_raise': {'level': 4}}");
+	rehearse();
 	ask("{'switch_set': {'name': 's', 'changes': [{'key': 'bridge', 'value': 'br0'}]}}");
 	ask("{'network_set': {'name': 'dmz', 'changes': [{'key': 'vlan', 'value': '20'}]}}");
 	ask("{'switch_step': {'switch_id': 1, 'node': 2}}");

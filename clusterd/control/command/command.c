@@ -198,7 +198,7 @@ static const char *const bodies[] = {
 	"ring_begin", "peer_set", "replica_ask", "key_set", "channel_report", "notice",
 	"maintain_ask", "maintain_step", "job_state", "job_cancel", "balance_pause", "network_set",
 	"backup_encrypt", "rekey_begin", "rekey_report", "certificate_report", "backup_policy_set",
-	"switch_set", "grant_set", "acknowledgement_set",
+	"switch_set", "grant_set", "acknowledgement_set", "test_boot_ask", "test_boot_report",
 };
 
 /* A change that is a list of nodes, "n1,n2", with each of them once. */
@@ -283,6 +283,9 @@ static int make_command(struct command_builder *builder)
 	if (builder->command->body_case == WIRE__COMMAND__BODY_NETWORK_SET ||
 	    builder->command->body_case == WIRE__COMMAND__BODY_SWITCH_SET)
 		return command_need_feature(builder, FEATURE_NETWORKS);
+	if (builder->command->body_case == WIRE__COMMAND__BODY_TEST_BOOT_ASK ||
+	    builder->command->body_case == WIRE__COMMAND__BODY_TEST_BOOT_REPORT)
+		return command_need_feature(builder, FEATURE_TEST_BOOTS);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_GRANT_SET)
 		return command_need_feature(builder, FEATURE_GRANTS);
 	if (builder->command->body_case == WIRE__COMMAND__BODY_REKEY_BEGIN)

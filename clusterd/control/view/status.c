@@ -22,6 +22,7 @@
 #include "clusterd/control/view/outside.h"
 #include "clusterd/control/view/refused.h"
 #include "clusterd/control/view/site.h"
+#include "clusterd/control/view/test_boot.h"
 #include "clusterd/control/vm_faults.h"
 #include "clusterd/core/cluster/corosync_conf.h"
 #include "clusterd/core/fencing/disarm.h"
@@ -626,6 +627,9 @@ static const struct view_field status_fields[] = {
 	  node_faults_of_volumes, &unprotected_table },
 	{ "late_vms", OBJECTS, "VMs that would miss their `back` if their node failed, at most 20",
 	  outage_view_late_vms, &unprotected_table },
+	{ "failed_rehearsals", OBJECTS,
+	  "VMs that did not come up in their last rehearsal, at most 20",
+	  view_test_boot_problems, &unprotected_table },
 	{ "file_problems", OBJECTS, "VMs for which a required file is missing, at most 20",
 	  vm_faults_of_files, &unprotected_table },
 	{ "rule_problems", OBJECTS,
@@ -694,7 +698,7 @@ static const struct view_field watched_fields[] = {
 	{ "network_problems" },
 	{ "file_problems" }, { "rule_problems" }, { "tuning_problems" }, { "stuck" },
 	{ "clock_problems" }, { "switch_problems" }, { "unfinished_networks" },
-	{ "hardware_problems" }, { "lost_volumes" }, { "late_vms" },
+	{ "hardware_problems" }, { "lost_volumes" }, { "late_vms" }, { "failed_rehearsals" },
 	{ "key_problems" }, { "expiries" }, { "refused" }, { "acknowledged" },
 	{ 0 },
 };

@@ -17,6 +17,7 @@
 #include "clusterd/control/view/network.h"
 #include "clusterd/control/view/refused.h"
 #include "clusterd/control/view/site.h"
+#include "clusterd/control/view/test_boot.h"
 #include "clusterd/control/vm_faults.h"
 #include "clusterd/core/overlap/work.h"
 #include "clusterd/core/placement/lost_files.h"
@@ -658,6 +659,8 @@ static const struct view_field vm_fields[] = {
 	  outage_view_of_vm, &view_vm_outage_table },
 	{ "start_times", OBJECT, "the durations of its last five starts; `null`: none was timed",
 	  .of = &start_times_table },
+	{ "rehearsal", OBJECT, "its last rehearsed failover; `null`: it had none",
+	  .of = &view_test_boot_table, .from = "test_boot" },
 	{ "max_cpu_wait", NUMBER,
 	  "the percentage of time that it may wait for a CPU; 0: `balance.wait_percent`" },
 	{ "max_memory_wait", NUMBER, "the same for memory; 0: `balance.memory_wait_percent`" },

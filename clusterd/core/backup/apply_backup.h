@@ -16,6 +16,9 @@ void apply_backup_drop(struct apply *apply, Wire__Vm *vm, const char *why);
 /* In a stopped cluster, jobs that only await their merge end, also those of VMs that are off. */
 void apply_backups_halted(struct apply *apply);
 
+/* apply_test_boot.c */
+apply_fn apply_test_boot_ask, apply_test_boot_report;
+
 /* apply_policy.c: the settings backup, backup_to, backup_keep and backup_skip. */
 bool apply_vm_set_backup(struct apply *apply, Wire__Vm *vm, const char *value);
 bool apply_vm_set_backup_to(struct apply *apply, Wire__Vm *vm, const char *value);

@@ -146,6 +146,7 @@ enum feature {
 	FEATURE_NODE_SHUTDOWN = 4,	/* a node is drained and powered off, and is not missed */
 	FEATURE_YIELD = 4,		/* a VM gives way to more important ones */
 	FEATURE_DISK_BUSES = 4,	/* records have the bus of each disk, so its change is pending */
+	FEATURE_TEST_BOOTS = 4,		/* a failover is rehearsed, and the result is on record */
 	FEATURE_NO_RESET_BEFORE_STOP = 4, /* a VM whose stop is due is not reset or rebooted */
 };
 

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/idmap.h"
 #include "base/mem.h"
+#include "clusterd/core/backup/test_boot.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/settings.h"
 #include "clusterd/core/vm/readiness.h"
@@ -68,10 +69,15 @@ static void learn_own_times(struct fate *fate)
 	const Wire__StartTimes *times = fate->vm->start_times ? fate->vm->start_times : &none;
 	struct span *parts = fate->outage.parts;
 	struct ready ready = { READY_STARTED };
+	const Wire__TestBoot *rehearsed = test_boot_estimate(fate->vm);
 
 	ready_parse(fate->vm->ready, &ready);
 	parts[OUTAGE_START] = sample_at_rank(times->start_ms, times->n_start_ms, 0);
-	if (ready.kind == READY_DELAY) {
+	if (rehearsed) {
+		parts[OUTAGE_BOOT] = (struct span){ rehearsed->boot_ms };
+		if (parts[OUTAGE_START].is_partial && rehearsed->start_ms)
+			parts[OUTAGE_START] = (struct span){ rehearsed->start_ms };
+	} else if (ready.kind == READY_DELAY) {
 		parts[OUTAGE_BOOT].ms = ready.delay_ms;
 		fate->outage.least_ms += ready.delay_ms;
 	} else if (ready.kind != READY_STARTED) {

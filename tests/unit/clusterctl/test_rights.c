@@ -57,7 +57,7 @@ static const struct decision {
 	  "vm disk set,vm disk track,vm import,vm nic add,vm nic remove,vm nic set,vm remove,"
 	  "vm rename,vm set,volume add,volume grow,volume maintenance,volume mark,volume move,"
 	  "volume offline,volume online,volume remove,volume set,volume find,node shutdown,"
-	  "problem acknowledge,problem reopen" },
+	  "problem acknowledge,problem reopen,vm rehearse,vm rehearsal-screen" },
 	{ ROLE_NONE, ROLE_NONE, VM_RIGHT_NONE,
 	  "cluster restore,create,help,join,node confirm-dead,relay,report,validate guests,"
 	  "vm console,vm edit,vm screen" },

@@ -14,8 +14,9 @@ export interface BriefStatus {
   uplink_problems: UnprotectedVm[]; maintenance: Maintenance | null; soak: Soak | null; network_problems: UnprotectedVm[];
   file_problems: UnprotectedVm[]; rule_problems: UnprotectedVm[]; tuning_problems: UnprotectedVm[]; stuck: StuckWork[];
   clock_problems: UnprotectedVm[]; switch_problems: UnprotectedVm[]; unfinished_networks: UnprotectedVm[];
-  hardware_problems: UnprotectedVm[]; lost_volumes: UnprotectedVm[]; late_vms: UnprotectedVm[]; key_problems: UnprotectedVm[];
-  expiries: Expiry[]; refused: RefusedRequests[]; acknowledged: Acknowledgement[]; }
+  hardware_problems: UnprotectedVm[]; lost_volumes: UnprotectedVm[]; late_vms: UnprotectedVm[];
+  failed_rehearsals: UnprotectedVm[]; key_problems: UnprotectedVm[]; expiries: Expiry[]; refused: RefusedRequests[];
+  acknowledged: Acknowledgement[]; }
 export interface BriefNode {
   id: number; name: string; state: "new" | "up" | "daemon-down" | "left" | "lost" | "off"; state_text: string; why: string;
   since_ms: number; current: boolean; member: boolean; ready: boolean; witness: boolean; voter: boolean; vms: number;
@@ -73,15 +74,16 @@ export interface Vm {
   hang_timeout_s: number; cpu: string; max_blackout_ms: number; max_move_s: number; max_slowdown: string; max_slowdown_s: number;
   postcopy_if_needed: boolean; quick_if_needed: boolean; drain: "live" | "quick" | "stop" | "leave"; yields: boolean;
   yielded: boolean; no_balance: boolean; no_protect_network: boolean; back_s: number; outage: OutageOfAVm | null;
-  start_times: StartTimes | null; max_cpu_wait: number; max_memory_wait: number; apart: string; spread: string; together: string;
-  near: string; after: string[]; ready: string; xml?: string; essence: Hardware | null; live: Hardware | null;
-  pending_restart: boolean; behind: boolean; pending: string; in_force: Size | null; at_next_start: Size | null; change: string;
-  changed_outside: string; image: string; snapshots: Snapshot[]; backup: BackupsOfAVm | null; site: SitesOfAVm | null;
-  disk_move: DiskMove | null; unused: string[]; parked: boolean; needs: Needs | null; last_node: number; generation: number;
-  maybe?: Holder[]; force?: boolean; cancel?: boolean; tried_nodes?: number | string; unpause?: boolean; action?: "no-action"
-  | "reset" | "reboot" | "plan" | "change" | "snapshot"; action_op?: number; chain_accepted?: string; chain_last?: string;
-  chain_seen?: string; look?: number; looked?: number | string; looked_at?: number; vouched?: number | string; away_from?: number;
-  called_back?: boolean; relieved?: Relieved | null; begun_ms?: number; start_ms?: number; hurried?: boolean; revision?: string; }
+  start_times: StartTimes | null; rehearsal: Rehearsal | null; max_cpu_wait: number; max_memory_wait: number; apart: string;
+  spread: string; together: string; near: string; after: string[]; ready: string; xml?: string; essence: Hardware | null;
+  live: Hardware | null; pending_restart: boolean; behind: boolean; pending: string; in_force: Size | null;
+  at_next_start: Size | null; change: string; changed_outside: string; image: string; snapshots: Snapshot[];
+  backup: BackupsOfAVm | null; site: SitesOfAVm | null; disk_move: DiskMove | null; unused: string[]; parked: boolean;
+  needs: Needs | null; last_node: number; generation: number; maybe?: Holder[]; force?: boolean; cancel?: boolean;
+  tried_nodes?: number | string; unpause?: boolean; action?: "no-action" | "reset" | "reboot" | "plan" | "change" | "snapshot";
+  action_op?: number; chain_accepted?: string; chain_last?: string; chain_seen?: string; look?: number; looked?: number | string;
+  looked_at?: number; vouched?: number | string; away_from?: number; called_back?: boolean; relieved?: Relieved | null;
+  begun_ms?: number; start_ms?: number; hurried?: boolean; revision?: string; }
 export interface Volume {
   id: number; name: string; state: "offline" | "pending" | "online" | "maintenance" | "failed"; reason: string; want: "online"
   | "offline" | "maintenance"; driver: string; is_directory: boolean; has_lun: boolean; has_devices: boolean; target: string;
@@ -245,6 +247,10 @@ export interface OutageOfAVm {
   failure: string; times: Outage | null; yielders: string; warning: string; }
 export interface StartTimes {
   start_ms: number[]; boot_ms: number[]; since_ms: number; }
+export interface Rehearsal {
+  result: "unknown" | "passed" | "failed"; text: string; at_ms: number; node_name: string; on_failover_node: boolean;
+  point: string; start_ms: number; boot_ms: number; is_estimate: boolean; screenshot: string; message?: string;
+  args?: Record<string, unknown>; }
 export interface Hardware {
   memory_mib: number; memory_now_mib: number; page_mib: number; vcpus: number; vcpus_now: number; pinned_cpus: string;
   disks: Disk[]; nics: NetworkCard[]; devices: string[]; virt_type: string; machine: string; cpu: string; emulator: string;

@@ -17,6 +17,7 @@ add_stopped() { # NAME EDIT [OPTION OF THE KERNEL]
 	done_ ctl vm add "$scratch/$1.xml" --stopped
 }
 is_clean() { no_qemu "$via" && ! lab exec "$via" pgrep -f '^qemu-nbd.*clusterd-verify'; }
+has_no_tpm_copy() { ! lab exec "$via" sh -c 'ls /var/lib/libvirt/swtpm/*-766572696679'; }
 state_of_images() { stat -c '%u %a %Y' "$point/vda.qcow2" && sha256sum "$point/vda.qcow2"; }
 disk=$scratch/disk.raw
 truncate -s 16M "$disk"
@@ -66,10 +67,12 @@ equal "what the point keeps" "boot False" "$(kept)"
 note "the guest ends with a command that is killed"
 { verify mute --timeout 1h || true; } &
 until_true "the guest runs" lab exec "$via" sh -c 'virsh domstate _clusterd-verify | grep running'
+refused 1 '' has_no_tpm_copy
 refused 1 'test-booting another backup' verify mute
 lab exec "$via" kill -KILL "$(lab exec "$via" pgrep -ax clusterctl | awk '/ vm backup verify / { print $1 }')"
 wait $!
 until_true "nothing is left" is_clean
+until_true "the copy of its TPM state is gone" has_no_tpm_copy
 
 note "a guest that this node has no memory for is not tried"
 add_stopped large "s,>128</memory>,>4000000</memory>,"

@@ -28,7 +28,7 @@ DELAYS_S = [0, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.6]
 # For so many steps some kinds are drawn more often than usual, so that features meet each other repeatedly.
 SEASON = 40
 BLOCKS_AT_ONCE = 64  # in one request of guest/servant.c
-COPYING = ("vm snapshot add", "vm backup now", "replica add", "replica sync", "replica resume")
+COPYING = ("vm snapshot add", "vm backup now", "vm rehearse", "replica add", "replica sync", "replica resume")
 
 
 class Turn:

@@ -5,7 +5,7 @@ import re
 from .life_steps import COPIED, Cancel, Creating, free_name, has_room
 from .site import OUTSIDE
 from .step import HARDWARE, LIFE, Plain, Step, is_off, maybe, volumes_for
-from .world import bare
+from .world import Answer, bare
 
 OBSTACLES = ("exists", "busy", "wrong-state", "no-capacity", "conflict")
 
@@ -91,6 +91,26 @@ class BackupNow(Plain):
                 if name not in before.points.get(key, {}) and not point.get("for_replica")]
         if not made:
             self.wrong("effect", "there is no new restore point")
+
+
+class Rehearse(BackupNow):
+    """The rehearsal of a guest without an agent is carried out, too, and ends as unknown."""
+    command, weight, can_detach, in_parts = "vm rehearse", 1, False, True
+
+    @classmethod
+    def more(cls, chance, vm, number):
+        return {"words": ["--timeout", "5s", *maybe(chance, 0.3, "--no-freeze")]}
+
+    def do(self, world, before, with_plan):
+        super().do(world, before, with_plan)
+        if self.answer.status == 6 and (self.answer.data or {}).get("result") == "unknown":
+            self.answer = Answer(self.answer.line, 0, self.answer.data, self.answer.text)
+
+    def judge(self, world, model, before, after):
+        super().judge(world, model, before, after)
+        last = after.record(self.vm)["rehearsal"] or {}
+        if last.get("point") != self.answer.data["point"] or last["point"] in before.points.get(before.key(self.vm), {}):
+            self.wrong("effect", f"the rehearsal on record is {last}")
 
 
 class BackupCancel(Cancel):

@@ -11,7 +11,7 @@ EXEMPT = {
         balance status, key list, settings get, help, report, node load-history, vm load-history,
         vm spec, volume content, image list, rule list, backup-policy list, fence agents, node updates, maintain log,
         network list, network show, switch list, switch show, access list, access check,
-        volume find, node devices, vm history, problem list""",
+        volume find, node devices, vm history, problem list, vm rehearsal-screen""",
     "each death of a node asks it first, and is held to its answer": "survives",
     "it only connects a terminal or a program": "vm console, vm screen, relay",
     "it is part of the setup of a lab with a peer": "peer token",

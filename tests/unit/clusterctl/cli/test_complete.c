@@ -59,7 +59,7 @@ static void test_offers(void)
 		{ "validate|", "guests all system" },
 		{ "validate|guests|", "status stop" },
 		{ "vm|m", "migrate" },
-		{ "vm|re", "reboot reset resume remove rename" },
+		{ "vm|re", "reboot reset resume remove rename rehearse rehearsal-screen" },
 		{ "vmx|", "" },
 		{ "vm|show|", "web1 web2 db1" },
 		{ "vm|show|w", "web1 web2" },
