@@ -48,6 +48,18 @@ export const backUp = (names: string[]): Action =>
     withoutStore(),
   );
 
+export const rehearse = (name: string): Action =>
+  command(
+    "Rehearse a failover",
+    "vm rehearse",
+    [name],
+    {
+      about: "The VM is backed up, and a copy of it boots without a network on the node where it would restart.",
+      inputs: [{ id: "--no-freeze", label: "Do not freeze the file systems", type: "check", group: MORE }],
+    },
+    withoutStore(),
+  );
+
 function restoreWays(point: RestorePoint, net: Input | false): Record<string, Way> {
   const { vm, disks, encrypted, in_cluster: isInCluster } = point;
   const targets = disks.map(disk => disk.target);

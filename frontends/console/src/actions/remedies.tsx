@@ -12,7 +12,7 @@ import { go, path } from "../lib/route";
 import { commandLine, joined, label, present } from "../lib/words";
 import { type Action, Buttons } from "../ui/actions";
 import { Notice, type Tone } from "../ui/parts";
-import { backUp, enableClusterBackup } from "./backup";
+import { backUp, enableClusterBackup, rehearse } from "./backup";
 
 const show = (text: string, ...parts: string[]): Action => ({
   text,
@@ -39,6 +39,7 @@ const PLACES: Record<string, ((args: string[]) => Action) | undefined> = {
     words: "vm migrate",
     run: () => openMigrate(present([named(model.vms, name)]), named(model.nodes, node)?.name),
   }),
+  "vm rehearse": ([name]) => rehearse(name),
   "vm snapshot list": ([name]) => show("Show snapshots", "vms", name, "snapshots"),
   "volume add": args => (args.includes("backups") ? addStore() : addVolume()),
 };

@@ -27,7 +27,7 @@ function placeOf(problem: Problem): string | false {
   const { key, subjects } = problem;
   const [kind, name] = key.split(" ");
   if (isDeath(problem)) return path("incidents");
-  if (["file", "rule", "tuning"].includes(kind)) return path("vms", name);
+  if (["file", "rule", "tuning", "rehearsal"].includes(kind)) return path("vms", name);
   if (name && ["node", "volume", "vm"].includes(kind)) return path(`${kind}s`, name);
   if (lacksFence(problem)) return path("nodes");
   if (kind.startsWith("vms") && subjects.length === 1) return path("vms", subjects[0]);

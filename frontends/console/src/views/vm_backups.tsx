@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The restore points and replicas of a VM.
-import { addReplica, backUp, pointActions, replicaActions, siteActions } from "../actions/backup";
+import { addReplica, backUp, pointActions, rehearse, replicaActions, siteActions } from "../actions/backup";
 import type { Peer, RestorePoint } from "../api/storage";
 import type { WholeVm } from "../api/vm";
 import { command, primary } from "../dialogs/inputs";
@@ -141,6 +141,7 @@ export function VmBackups({ vm }: { vm: WholeVm }) {
   const actions = [
     backup?.job ? command("Cancel backup", "vm backup cancel", [name]) : primary(asking(vm, "backup", backUp([name]))),
     vmSchedule(name),
+    asking(vm, "backup", rehearse(name)),
   ];
   return (
     <>

@@ -14,6 +14,7 @@ import { count, joined, mib, notesText, when } from "../lib/words";
 import { Facts, Folded, Loaded, Meter, Panel, Tag } from "../ui/parts";
 import { Graphs } from "./graphs";
 import { Restarts } from "./incidents";
+import { RehearsalScreen, rehearsalText } from "./rehearsal";
 import { networkText } from "./vm_hardware";
 
 function failoverOf({
@@ -84,9 +85,11 @@ export function VmSummary({ vm, whole }: { vm: BriefVm; whole: WholeVm }) {
               Rules: rulesOf(whole),
               Backups: scheduleText(whole.backup?.schedule),
               "Last backup": when(vm.backup_ms),
+              Rehearsed: rehearsalText(whole),
             }}
           />
         </Panel>
+        <RehearsalScreen vm={whole} />
         {!whyClosed(vm) && (
           <Panel title="Console" actions={<a href={path("vms", vm.name, "screen")}>Open</a>}>
             <Picture name={vm.name} everyS={20} />
