@@ -207,8 +207,10 @@ static int boot(const struct trial *trial, struct trial_files *files, virConnect
 		return -ECANCELED;
 	begin_ms = clock_ms();
 	domain = virDomainCreateXML(connection, buf_str(&xml), VIR_DOMAIN_START_AUTODESTROY);
-	if (!domain)
-		return libvirt_failed("libvirt cannot start the guest on this node", why);
+	if (!domain) {
+		libvirt_failed("libvirt cannot start the guest on this node", why);
+		return -ENOEXEC;
+	}
 	result->start_ms = clock_ms() - begin_ms;
 	r = watch(domain, trial, result, why);
 	virDomainFree(domain);

@@ -42,7 +42,8 @@ void trial_result_free(struct trial_result *result);
 
 /*
  * -errno with a sentence if this node is the reason why nothing was found out. Ends the process
- * with EXIT_UNKNOWN if libvirt hangs. -ECANCELED: it has given way.
+ * with EXIT_UNKNOWN if libvirt hangs. -ECANCELED: it has given way. -ENOEXEC: libvirt refuses to
+ * start the guest.
  */
 int trial_run(const struct trial *trial, struct trial_result *ret, struct buf *why);
 

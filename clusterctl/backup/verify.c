@@ -2,8 +2,10 @@
 #include "clusterctl/backup/verify.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "api/json_field.h"
 #include "backup/keys.h"
@@ -26,6 +28,7 @@ enum { AGENT_MS = 5 * 60 * 1000 };
 struct verdict {
 	const char *how; /* as backup/point.h has it */
 	bool ok;
+	bool lacks_disks; /* the test guest has fewer than the VM */
 	struct buf text;
 	struct buf of_screen; /* a clause that goes behind the text */
 	char *screenshot;
@@ -208,7 +211,20 @@ static char *screen_path(const struct backup_point *point, const char *name)
 	if (!backup_point_is_encrypted(point))
 		return mem_printf("%s/%s", point->path, name);
 	conf_of_node(&conf, why);
-	return mem_printf("%s/%s-%s", conf.state_dir, point->uuid, name);
+	return mem_printf("%s/%s-%s-%s", conf.state_dir, point->uuid, point->name, name);
+}
+
+/* The node keeps one picture of each VM, because no expiry of a point reaches it there. */
+static void remove_earlier_screens(const struct backup_point *point, const char *path)
+{
+	_cleanup_(freep) char *directory = file_path_above(path);
+	_cleanup_(freep) char *pattern = mem_printf("%s/%s*-screen.p??", directory, point->uuid);
+	_cleanup_(globfree) glob_t found = { 0 };
+
+	glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		if (strcmp(found.gl_pathv[i], path) != 0)
+			unlink(found.gl_pathv[i]);
 }
 
 static void keep_screen(const struct backup_point *point, const struct trial_result *result,
@@ -223,6 +239,8 @@ static void keep_screen(const struct backup_point *point, const struct trial_res
 			   strerror(-r));
 		return;
 	}
+	if (backup_point_is_encrypted(point))
+		remove_earlier_screens(point, path);
 	buf_printf(&verdict->of_screen, "; a screenshot is in %s%s", path,
 		   backup_point_is_encrypted(point) ? " on the node that ran the test" : "");
 	verdict->screenshot = steal_ptr(path);
@@ -269,6 +287,7 @@ static int boot(struct ctl *ctl, const struct backup_point *point, const json_t 
 	r = r ?: run_trial(ctl, point, buf_str(&xml), &needs, result, why);
 	if (r < 0)
 		return r;
+	verdict->lacks_disks = needs.disks_n > point->n_disks;
 	judge(point, has_agent || field_is(plan, "ready", "agent"), result, verdict);
 	if (result->end == TRIAL_SILENT ||
 	    (result->end == TRIAL_ANSWERED && rehearsal_needs_network(plan)))
@@ -307,11 +326,28 @@ static bool report(struct ctl *ctl, const json_t *plan, const struct backup_poin
 	if (is_unjudged)
 		buf_printf(text, ", but ready=%s cannot be checked without a network",
 			   field_text(plan, "ready"));
+	if (!verdict->ok && verdict->lacks_disks) {
+		buf_append_str(text, ", but it may need a disk that is not in its backup");
+		is_unjudged = true;
+	}
 	*ret_word = is_unjudged ? "unknown" : word_of(verdict);
 	return rehearsal_report(ctl, plan, point,
 				&(struct rehearsal_result){ *ret_word, buf_str(text),
 							    verdict->screenshot, &verdict->trial },
 				ret_error);
+}
+
+/* What libvirt refuses to start there, it would refuse after a failover. */
+static void report_refusal(struct ctl *ctl, const json_t *plan, const struct backup_point *point,
+			   const char *why)
+{
+	const struct trial_result none = { .end = TRIAL_ENDED };
+	const char *word = rehearsal_is_on_failover_node(plan) ? "failed" : "unknown";
+	_cleanup_(ctl_error_free) struct ctl_error error = { 0 };
+
+	if (!rehearsal_report(ctl, plan, point,
+			      &(struct rehearsal_result){ word, why, NULL, &none }, &error))
+		ctl_say("Cannot record this result as a rehearsal: %s", error.text);
 }
 
 /* ---------------------------------------------------------------- all of it */
@@ -380,6 +416,8 @@ bool verify_point(struct ctl *ctl, const char *vm, const struct backup_point *po
 		plan = plan_of_rehearsal(ctl, vm, point, all, scope);
 		r = boot(ctl, point, plan, had_agent(point, all), &verdict, &why);
 	}
+	if (r == -ENOEXEC && field_true(plan, "can_record"))
+		report_refusal(ctl, plan, point, buf_str(&why));
 	if (r < 0) {
 		*ret_error = ctl_error_make(r == -ECANCELED ? EXIT_UNKNOWN : EXIT_FAILED,
 					    "not-ready", "restore point %s of %s cannot be %s: %s",

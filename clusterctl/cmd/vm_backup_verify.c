@@ -167,7 +167,10 @@ static json_t *verify_if_due(struct ctl *ctl, const json_t *vm, bool is_leader)
 	if (is_found &&
 	    (!subject_is_due(&subject, is_chosen) || subject_verify(ctl, &subject, &row, &error)))
 		return row;
-	if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
+	/* A test boot that has given way is no fault, and is still due tomorrow. */
+	if (is_found && error.exit == EXIT_UNKNOWN && strcmp(error.code, "not-ready") == 0) {
+		ctl_say("%s", error.text);
+	} else if (error.exit != EXIT_NO_SUCH || !(query.from || *field_text(backup, "spoilt"))) {
 		if (is_chosen && !cli_has(ctl->call, "plan"))
 			tell_not_verified(ctl, query.name, &error);
 		ctl_say("the backup of %s was not verified: %s",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm rehearse, and vm rehearsal-screen. */
 #include <errno.h>
+#include <fcntl.h>
 #include <gnutls/gnutls.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -192,6 +193,8 @@ static bool read_screen(struct ctl *ctl, const char *name, const json_t *rehears
 				  json_is_object(rehearsal)
 					  ? "its last rehearsal has left none"
 					  : "it was never rehearsed; see clusterctl vm rehearse");
+	if (!strstr(last_part(path), "screen.p"))
+		return CTL_REFUSE(ret_error, "failed", "%s is not the name of a screenshot", path);
 	directory = file_path_above(path);
 	watch = store_watch_begin(ctl, directory);
 	r = backup_file_read(path, SCREEN_MAX, picture);
@@ -207,9 +210,13 @@ static bool read_screen(struct ctl *ctl, const char *name, const json_t *rehears
 	return true;
 }
 
-static bool write_screen(const char *path, const struct buf *picture, struct ctl_error *ret_error)
+/* A screen may show secrets, and anybody can guess the name that the user has not chosen. */
+static bool write_screen(const char *path, bool is_chosen, const struct buf *picture,
+			 struct ctl_error *ret_error)
 {
-	FILE *file = fopen(path, "we");
+	int flags = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | (is_chosen ? 0 : O_NOFOLLOW);
+	int fd = open(path, flags, 0600);
+	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
 	bool is_written = file && fwrite(picture->data, 1, picture->len, file) == picture->len;
 
 	if (file && fclose(file) == 0 && is_written)
@@ -247,7 +254,7 @@ int cmd_vm_rehearsal_screen(struct ctl *ctl, const struct cli_call *call)
 	is_png = !strstr(last_part(field_text(rehearsal, "screenshot")), ".ppm");
 	usual = mem_printf("%s-rehearsal.%s", field_text(vm, "name"), is_png ? "png" : "ppm");
 	if (!read_screen(ctl, name, rehearsal, &picture, &error) ||
-	    ((to || !ctl->json) && !write_screen(to ?: usual, &picture, &error)))
+	    ((to || !ctl->json) && !write_screen(to ?: usual, to, &picture, &error)))
 		return ctl_fail(ctl, &error);
 	if (ctl->json)
 		return print_screen(&picture, is_png);

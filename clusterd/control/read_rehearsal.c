@@ -39,7 +39,8 @@ int read_rehearsal(struct read_request *reading, const struct view_source *sourc
 	view_set_text(json, "self", self ? self->name : "");
 	view_set_bool(json, "can_record", feature_level(state) >= FEATURE_TEST_BOOTS);
 	view_set_text(json, "obstacle",
-		      test_boot_obstacle(state, source->node, room, sizeof(room)) ?: "");
+		      test_boot_obstacle(state, source->node, source->wall_ms, room, sizeof(room))
+			      ?: "");
 	if (self && self->facts && self->facts->memory_mib)
 		view_set_number(json, "spare_mib",
 				test_boot_spare_mib(state, source->busy.loads, self));

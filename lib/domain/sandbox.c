@@ -183,7 +183,7 @@ static char *copy_text(const xmlNode *node)
 int sandbox_read_needs(const char *xml, size_t size, struct sandbox_needs *ret, struct buf *why)
 {
 	_cleanup_(dom_freep) xmlDoc *doc = NULL;
-	const xmlNode *os;
+	const xmlNode *os, *disk;
 	uint64_t memory_mib = 0;
 
 	if (read_source(xml, size, &doc, &memory_mib, why) < 0)
@@ -195,6 +195,9 @@ int sandbox_read_needs(const char *xml, size_t size, struct sandbox_needs *ret, 
 		.initrd = dom_child(os, "kernel") ? copy_text(dom_child(os, "initrd")) : NULL,
 		.has_tpm = emulated_tpm(xmlDocGetRootElement(doc)) != NULL,
 	};
+	disk = dom_child(dom_child(xmlDocGetRootElement(doc), "devices"), "disk");
+	for (; disk; disk = dom_next(disk, "disk"))
+		ret->disks_n += !dom_attr_is(disk, "device", "cdrom");
 	return 0;
 }
 

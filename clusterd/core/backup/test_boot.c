@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "clusterd/core/backup/backup.h"
+#include "clusterd/core/fencing/incident.h"
 #include "clusterd/core/placement/outlook.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/state/record.h"
@@ -28,14 +29,23 @@ const Wire__Operation *test_boot_order(const struct state *state, uint32_t node)
 
 /* ---------------------------------------------------------------- giving way */
 
-/* The proof of a node's death takes seconds, in which the test guest is gone. */
-static bool some_vm_awaits_proof(const struct state *state)
+/*
+ * The proof of a node's death takes seconds, in which the test guest is gone. One that does not
+ * come is just when an administrator wants to test a backup.
+ */
+static bool some_vm_awaits_proof(const struct state *state, uint64_t wall_ms)
 {
+	enum { PROOF_MS = 120000 };
+
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VM); i++) {
 		const Wire__Vm *vm = state_at(state, WIRE__TABLE__TABLE_VM, i);
 		const Wire__Node *owner = state_node(state, vm->owner);
+		const Wire__Incident *incident;
 
-		if (owner && owner->state == WIRE__NODE__STATE__LOST && vm->n_maybe && !vm->no_ha)
+		if (!owner || owner->state != WIRE__NODE__STATE__LOST || !vm->n_maybe || vm->no_ha)
+			continue;
+		incident = incident_of(state, vm->owner);
+		if (incident && wall_ms < incident->lost_ms + PROOF_MS)
 			return true;
 	}
 	return false;
@@ -49,7 +59,8 @@ static bool restarts_on(const struct state *state, const Wire__Operation *op, ui
 	return vm && vm->owner == node;
 }
 
-const char *test_boot_obstacle(const struct state *state, uint32_t node, char *room, size_t size)
+const char *test_boot_obstacle(const struct state *state, uint32_t node, uint64_t wall_ms,
+			       char *room, size_t size)
 {
 	room[0] = '\0';
 	for (size_t i = 0; i < state_running_count(state); i++) {
@@ -62,7 +73,7 @@ const char *test_boot_obstacle(const struct state *state, uint32_t node, char *r
 		else if (restarts_on(state, op, node))
 			snprintf(room, size, "%s", MSG_TEST_BOOT_FOR_FAILOVER);
 	}
-	if (some_vm_awaits_proof(state))
+	if (some_vm_awaits_proof(state, wall_ms))
 		snprintf(room, size, "%s", MSG_TEST_BOOT_FOR_FAILOVER);
 	return room[0] ? room : NULL;
 }

@@ -20,7 +20,8 @@
 const Wire__Operation *test_boot_order(const struct state *state, uint32_t node);
 
 /* NULL, or a clause in room that says to which work a test guest on the node has to give way. */
-const char *test_boot_obstacle(const struct state *state, uint32_t node, char *room, size_t size);
+const char *test_boot_obstacle(const struct state *state, uint32_t node, uint64_t wall_ms,
+			       char *room, size_t size);
 /* The node's memory that no VM has or has been promised. */
 uint64_t test_boot_spare_mib(const struct state *state, const struct loads *loads,
 			     const Wire__Node *node);

@@ -297,7 +297,7 @@ export interface ChangedValue {
   object: string; key: string; before: string; after: string; hidden: boolean; }
 export interface LastWords {
   sign: "none" | "oops" | "machine-check" | "watchdog" | "out-of-memory" | "shutdown"; panicked: boolean; quote: string;
-  pstore: Excerpt | null; journal: Excerpt | null; journal_end_ms: number; dropped: boolean; }
+  pstore: Excerpt | null; journal: Excerpt | null; journal_end_ms: number; saved_late: boolean; dropped: boolean; }
 export interface EventLogOfABmc {
   device: string; text: string; entries: Excerpt | null; others: boolean; full: boolean; clock_error_s: number; again: boolean;
   message?: string; args?: Record<string, unknown>; }

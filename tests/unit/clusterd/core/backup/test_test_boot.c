@@ -145,7 +145,8 @@ static const char *obstacle(struct world *world)
 {
 	static char room[WIRE_TEXT_MAX];
 
-	return test_boot_obstacle(state_of(world), 3, room, sizeof(room)) ?: "";
+	return test_boot_obstacle(state_of(world), 3, world_wall_ms(world), room, sizeof(room))
+		       ?: "";
 }
 
 static void test_obstacles(void)
@@ -165,6 +166,8 @@ static void test_obstacles(void)
 	world_settle(world, 20000);
 	CU_ASSERT_EQUAL(world_vm(world, VM)->owner, 2);
 	REFUSED(obstacle(world), MSG_TEST_BOOT_FOR_FAILOVER);
+	pass_minutes(world, 3);
+	CU_ASSERT_STRING_EQUAL(obstacle(world), "");
 	world_fence_fails(world, NULL);
 	pass_minutes(world, 10);
 	CU_ASSERT(world_has(world, VM, 3));
