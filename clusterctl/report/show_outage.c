@@ -38,6 +38,8 @@ char *show_outage(const json_t *outage)
 			buf_printf(&text, "%s%s %s%s", text.len ? ", " : "", words[i], span,
 				   is_partial && ms ? " + unknown" : "");
 	}
+	if (field_true(outage, "boot_is_estimate"))
+		buf_append_str(&text, ", estimated by a rehearsal");
 	if (!field_number(outage, "boot_ms") && !field_lists(unknown, "boot"))
 		buf_append_str(&text, "; no boot is counted");
 	return mem_printf("%s (%s%s)", total, json_array_size(unknown) ? "expected: " : "",

@@ -8,6 +8,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/witness/disk_witness.h"
 #include "messages/survive.h"
+#include "messages/test_boot.h"
 #include "messages/yield.h"
 
 enum { LIST_MAX = 20 };
@@ -28,6 +29,7 @@ static const struct view_field outage_fields[] = {
 			      "counts only timeouts and delays" },
 	{ "expected_ms", NUMBER, "the sum of the parts in any case, which counts for `back`" },
 	{ "unknown", TEXTS, "the parts that depend on something never measured, such as `proof`" },
+	{ "boot_is_estimate", BOOLEAN, "`boot_ms` is that of a rehearsal, and of no real boot" },
 	{ 0 },
 };
 const struct view_table view_outage = { "Outage", NULL, outage_fields };
@@ -53,6 +55,7 @@ json_t *outage_view_json(const struct outage_times *outage)
 	view_set_number(json, "total_ms", outage_stated(outage).ms);
 	view_set_number(json, "expected_ms", outage_total(outage).ms);
 	json_object_set_new(json, "unknown", unknown);
+	view_set_bool(json, "boot_is_estimate", outage->is_boot_estimated);
 	return json;
 }
 
@@ -105,6 +108,8 @@ static void say_late(const struct state *state, const Wire__Vm *vm,
 		largest = parts[i].ms > parts[largest].ms ? i : largest;
 	buf_printf(&time, total.is_partial ? MSG_OUTAGE_AT_LEAST : "%s",
 		   text_format_ms(room, total.ms));
+	if (outage->times.is_boot_estimated)
+		buf_append_str(&time, MSG_TEST_BOOT_ESTIMATE);
 	say_part(state, vm, outage, largest, &part);
 	buf_printf(text, MSG_OUTAGE_LATE, vm->name, vm->back_s, node_name(state, vm->owner),
 		   outage->kind == FAILURE_POWER ? MSG_OUTAGE_LOST_POWER : MSG_OUTAGE_FAILED,

@@ -75,6 +75,7 @@ static void learn_own_times(struct fate *fate)
 	parts[OUTAGE_START] = sample_at_rank(times->start_ms, times->n_start_ms, 0);
 	if (rehearsed) {
 		parts[OUTAGE_BOOT] = (struct span){ rehearsed->boot_ms };
+		fate->outage.is_boot_estimated = true;
 		if (parts[OUTAGE_START].is_partial && rehearsed->start_ms)
 			parts[OUTAGE_START] = (struct span){ rehearsed->start_ms };
 	} else if (ready.kind == READY_DELAY) {

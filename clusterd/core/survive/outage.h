@@ -27,6 +27,7 @@ enum outage_part {
 struct outage_times {
 	struct span parts[OUTAGE_PARTS];
 	uint64_t least_ms;	/* the timeouts and delays, which no luck can shorten */
+	bool is_boot_estimated;	/* it is that of a rehearsal */
 };
 /* The sum of the parts. */
 struct span outage_total(const struct outage_times *outage);

@@ -387,7 +387,7 @@ export interface GuestFileSystem {
   mount: string; type: string; size_mib: number; used_mib: number; }
 export interface Outage {
   notice_ms: number; proof_ms: number; after_ms: number; yield_ms: number; turn_ms: number; start_ms: number; boot_ms: number;
-  total_ms: number; expected_ms: number; unknown: string[]; }
+  total_ms: number; expected_ms: number; unknown: string[]; boot_is_estimate: boolean; }
 export interface Disk {
   target: string; source: string; format: string; kind: string; bus: string; cache: string; readonly: boolean; cdrom: boolean;
   shareable: boolean; optional: boolean; chain: string[]; }

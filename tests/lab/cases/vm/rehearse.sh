@@ -47,6 +47,10 @@ equal "the restore points after a plan" 0 "$(ctl vm backup list --json | field '
 has "the result" "^web on n2: passed" "$(ctl vm rehearse web --timeout 10m)"
 equal "the boot in the forecast" "$(rehearsal_of web boot_ms) False" "$(boot_forecast)"
 has "vm show" "rehearsed .* on n2: passed: .*estimate" "$(ctl vm show web)"
+has "survives" "web +n2 .*boot .*estimated by a rehearsal" "$(ctl survives --show node/n3 || true)"
+done_ ctl vm set web back=1s
+has "the warning of back=" "estimated by a rehearsal" "$(vm_of web 'd["outage"]["warning"]')"
+done_ ctl vm set web back=none
 done_ is_clean n2
 
 note "the weekly check is a rehearsal, too"
