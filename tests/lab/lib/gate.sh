@@ -53,3 +53,11 @@ stop_gates() {
 	done
 	rm -r "$lab_dir/shared/gate"
 }
+
+# A switch on an existing bridge is refused until a node has reported that bridge.
+nodes_report_bridge() { [[ $(ctl node list --json | field "all('$1' in n['facts']['bridges'] for n in d)") == true ]]; }
+add_bridge_for_switch() { # NAME
+	local node
+	for node in $(nodes); do done_ lab exec "$node" ip link add "$1" up type bridge; done
+	until_true "the nodes report $1" nodes_report_bridge "$1"
+}

@@ -15,7 +15,7 @@ files() { find "$scratch/data" -type f -not -path "$scratch/data/.*"; }
 mkdir "$scratch/data" "$scratch/lost"
 head -c 3M /dev/urandom >"$scratch/tools.iso"
 ln "$scratch/tools.iso" "$scratch/hush-link.iso"
-for node in $(nodes); do done_ lab exec "$node" ip link add br-play up type bridge; done
+add_bridge_for_switch br-play
 done_ ctl fence remove bmc-n3
 done_ with_ansible ansible-doc clusterd.cluster.{api_key,backup_policy,channel,command,fence_device,image,restore_point,rule,snapshot}
 done_ with_ansible ansible-doc clusterd.cluster.{network,switch}

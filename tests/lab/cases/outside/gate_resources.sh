@@ -8,7 +8,7 @@
 suite() { lab exec n1 /usr/bin/python3 -B "$lab_home/lib/gate_resources.py" "$scratch" "$@" || fail "a test of $* has failed"; }
 
 need_validator
-for node in $(nodes); do done_ lab exec "$node" ip link add br-gate up type bridge; done
+add_bridge_for_switch br-gate
 start_gates n1
 suite Storage Access
 
