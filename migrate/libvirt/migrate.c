@@ -785,15 +785,19 @@ static int migration_call(virDomainPtr domain, const struct migration *move, boo
 	return r;
 }
 
+#define UNENDED_MIGRATION "duplicate yank instance"
+
 /*
  * A guest that comes back at once to where it just was: libvirt there may still be putting away
  * what it left, and refuses for 200 ms, before anything is copied. No code of its own tells that.
- * Our hook refuses for as long as the last move's call lasts.
+ * Our hook refuses for as long as the last move's call lasts. QEMU reports a broken channel of
+ * multifd before its threads have ended, and refuses the next try until they have.
  */
 static bool still_put_away(void)
 {
 	return strstr(connection_error(), VM_PHASE_LEAVING) ||
-	       strstr(connection_error(), "is already being started");
+	       strstr(connection_error(), "is already being started") ||
+	       strstr(connection_error(), UNENDED_MIGRATION);
 }
 
 static int migrate_patiently(virDomainPtr domain, const struct migration *move, bool held,
@@ -855,6 +859,14 @@ static void say_failed(virDomainPtr domain, const struct migration *move, const 
 	_cleanup_(freep) char *xml = virDomainGetXMLDesc(domain, 0);
 	char text[sizeof(ret->text)];
 
+	/* Before QEMU 11, a channel that breaks at the end of a round can hang a thread. */
+	if (strstr(error, UNENDED_MIGRATION)) {
+		outcome_set(ret, OUTCOME_FAILED,
+			    "the guest runs on, but its QEMU has not finished an earlier migration "
+			    "that failed, and refuses another one; if this lasts, stop and start "
+			    "the VM before you move it: %s", error);
+		return;
+	}
 	disk_error_explain_xml(xml, "the destination", error, text, sizeof(text));
 	outcome_set(ret, OUTCOME_FAILED, "%s%s", migrate_tls_advice(move->tls, error), text);
 }
