@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import tempfile
 import time
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -28,10 +29,11 @@ PASSPHRASE = "five words make a passphrase"
 NODES = ["n1", "n2", "n3"]
 FAR = "far:"
 CLUSTERCTL = BUILD / "clusterctl/clusterctl"
-UNTIDY = "untidy"
+UNTIDY, TIGHT = "untidy", "tight"
 SHAPES = {"plain": "three nodes, two volumes and a store", "slow": "the second volume can stall", "vault": "a vault",
           "sites": "a second cluster of one node", "mixed": "the nodes begin with the last release",
           UNTIDY: "faults last, nodes are shut down, edits have slips, and VMs have other hardware",
+          TIGHT: "the nodes are nearly full, and some VMs have yield=yes",
           "gfs2": "whole machines, the second volume is GFS2 on a LUN, and the store is on NFS",
           "lvm": "likewise with a logical volume for each disk", "nfs": "likewise with an NFS export"}
 WITH_LUN = {"gfs2", "lvm"}
@@ -110,7 +112,7 @@ def new_world(shape, kind):
             lab = Machines("--idle", "--storage=lio" if shape in WITH_LUN else "--storage", "--lun-size", LUN_MIB,
                            "--token", 20000)
         else:
-            lab = Lab("--idle", "--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"]}.get(shape, []))
+            lab = Lab("--idle", "--emulated", *{"vault": ["--vault"], "sites": ["--far", "1"], TIGHT: ["--memory", "700"]}.get(shape, []))
         lab.dir.parent.rmdir()
         lab.dir, lab.keep = place / "lab", True
         # A signal may also arrive while the lab comes up.
@@ -132,6 +134,7 @@ class World:
         self.line = ""       # how the line to the far site or the vault is broken
         self.peers = {}      # by a site's prefix, the words of peer add that it was given
         self.listed = {}
+        self.gave_way = Counter()  # how often VMs were shut down or saved for others
         self.damaged = set()   # the files with memory or a definition that the administrator has damaged
         self.killed = {}  # by a VM's key, the generation of its last QEMU that was killed
         self.lost_path = None  # the node that has lost a path to the array, and that path
