@@ -53,7 +53,7 @@ need_other_debian() {
 	for program in sbin/{corosync,libvirtd,fence_ipmilan} bin/{virsh,qemu-system-x86_64}; do
 		[[ -x $other_root/usr/$program ]] ||
 			unavailable "needs Debian $release with ${program#*/} in $other_root:" \
-				"tools/on-debian $release tools/setup run lab"
+				"tools/on-debian $release tools/setup build run lab"
 	done
 	[[ -x $clusterd ]] || return 0
 	libraries=$other_root/usr/lib/x86_64-linux-gnu
