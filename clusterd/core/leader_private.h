@@ -8,6 +8,7 @@
 #include "clusterd/core/core_private.h"
 #include "clusterd/core/vm/location_check.h"
 #include "clusterd/core/vm/start_queue.h"
+#include "placement/cluster.h"
 
 /* What events of the balancer are about. */
 enum balance_topic {
@@ -79,7 +80,7 @@ struct leader {
 	uint64_t outages_ms;		/* their VMs were looked at last */
 	uint64_t follow_ms;		/* VMs were last found to follow others; 0 = none are */
 	bool starting;			/* in this run VMs were given places, or are about to be */
-	bool returning;			/* in this run a saved VM that gave way got a place */
+	int64_t promised[65][PLAN_RESOURCES]; /* by node, what this run has given to VMs */
 	uint64_t claimant;		/* less important VMs that yield leave it the room */
 	uint32_t claiming_drain;	/* all VMs that yield leave the room to this node's VMs */
 	uint64_t placed_ms;		/* VMs were given their places last */

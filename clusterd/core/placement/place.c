@@ -949,6 +949,19 @@ bool place_has_room(const struct state *state, const struct loads *loads, const 
 	return r == PLAN_HARD;
 }
 
+bool place_has_room_beside(const struct state *state, const struct loads *loads,
+			   const Wire__Vm *vm, const Wire__Node *node,
+			   const int64_t promised[PLAN_RESOURCES])
+{
+	int64_t left[PLAN_RESOURCES], takes[PLAN_RESOURCES];
+
+	node_usage_left(state, loads, node, vm, left);
+	node_usage_takes(state, loads, vm, takes);
+	for (int r = 0; r < PLAN_RESOURCES; r++)
+		left[r] -= promised[r];
+	return lacking_resource(left, takes) == PLAN_HARD;
+}
+
 const char *place_rival(const struct state *state, const Wire__Vm *vm, uint32_t node, char *room,
 			size_t size)
 {

@@ -58,6 +58,10 @@ bool place_may_come(const struct state *state, uint64_t ready, const Wire__Vm *v
 /* Is there memory for the VM on the node? If not, room says how much, as after its name. */
 bool place_has_room(const struct state *state, const struct loads *loads, const Wire__Vm *vm,
 		    const Wire__Node *node, char *room, size_t size);
+/* The same if so much of the node is promised to other VMs, which the records do not say yet. */
+bool place_has_room_beside(const struct state *state, const struct loads *loads,
+			   const Wire__Vm *vm, const Wire__Node *node,
+			   const int64_t promised[PLAN_RESOURCES]);
 
 /* Nodes to which the VM could go on live now, if they have room: bit n-1 is node n. */
 uint64_t place_movable(const struct state *state, uint64_t ready, const Wire__Vm *vm);

@@ -154,11 +154,27 @@ static bool off_proofs_are_fresh(struct core *core, const Wire__Vm *vm, struct u
 static bool propose_on(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase next, uint32_t node,
 		       const char *detail, struct update *update)
 {
+	int64_t takes[PLAN_RESOURCES];
+
 	if (!off_proofs_are_fresh(core, vm, update))
 		return false;
 	leader_step(core, vm, next, node, detail, false, update);
-	core->leader->returning |= vm->yielded && next == WIRE__VM__PHASE__RESTORING;
+	node_usage_takes(core->state, &core->loads, vm, takes);
+	for (int r = 0; r < PLAN_RESOURCES; r++)
+		core->leader->promised[node][r] += takes[r];
 	return true;
+}
+
+/* Saved VMs are placed one by one. One that has lost its room is placed anew after the commit. */
+static void propose_restore(struct core *core, const Wire__Vm *vm, uint32_t node,
+			    const char *detail, struct update *update)
+{
+	const int64_t *promised = core->leader->promised[node];
+
+	if (!promised[PLAN_MEMORY] ||
+	    place_has_room_beside(core->state, &core->loads, vm, state_node(core->state, node),
+				  promised))
+		propose_on(core, vm, WIRE__VM__PHASE__RESTORING, node, detail, update);
 }
 
 /* The VM no longer waits for nodes; its next wait begins with the full time. */
@@ -584,15 +600,14 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	    is_held_by_site(core, vm) || core_awaits_members(core) ||
 	    is_held_by_yielding(core, vm, update))
 		return;
-	/* The room that another VM has just been given is not on record yet. */
-	if (vm->yielded && (core->leader->starting || core->leader->returning))
+	/* A VM that waits for its turn to start has the first claim. */
+	if (vm->yielded && core->leader->starting)
 		return;
 	for (size_t i = 0; i < 2; i++) {
 		if (!first[i] || (vm->tried_nodes & vm_phase_bit(first[i])))
 			continue;
 		if (place_fits(core->state, &core->loads, ready, vm, first[i], why, sizeof(why))) {
-			propose_on(core, vm, WIRE__VM__PHASE__RESTORING, first[i], not_there,
-				   update);
+			propose_restore(core, vm, first[i], not_there, update);
 			return;
 		}
 		if (i == 0)
@@ -604,7 +619,7 @@ static void restore_vm(struct core *core, const Wire__Vm *vm, struct update *upd
 	if (!node)
 		node = node_for_late_restore(core, vm, update);
 	if (node)
-		propose_on(core, vm, WIRE__VM__PHASE__RESTORING, node, not_there, update);
+		propose_restore(core, vm, node, not_there, update);
 	else if (vm->tried_nodes && (vm->cold_start_on_lost_save || !waits_for_restore(core, vm)))
 		leader_step(core, vm,
 			    vm->cold_start_on_lost_save ? WIRE__VM__PHASE__OFF
@@ -711,7 +726,7 @@ void leader_vms(struct core *core, struct update *update)
 	uint64_t *ids = take_vms(core, &n);
 
 	unwatch_removed_vms(core);
-	core->leader->returning = false;
+	memset(core->leader->promised, 0, sizeof(core->leader->promised));
 	leader_yield_find_claims(core, update);
 	start_vms(core, ids, n, update);
 	for (size_t i = 0; i < n; i++) {
