@@ -124,6 +124,14 @@ static void print_unplaced(const json_t *plans)
 	}
 }
 
+static bool has_yielder(const struct cluster_model *snapshot)
+{
+	for (size_t v = 0; v < snapshot->cluster.vms_n; v++)
+		if (snapshot->cluster.vms[v].yields)
+			return true;
+	return false;
+}
+
 int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 {
 	_cleanup_(cluster_model_freep) struct cluster_model *snapshot = NULL;
@@ -151,8 +159,9 @@ int cmd_headroom(struct ctl *ctl, const struct cli_call *call)
 	show_plans(ctl, plans);
 	if (covered)
 		printf("Any one %s can fail: every VM that is allowed on other nodes can restart "
-		       "on one of them.\n",
-		       snapshot->cluster.fails_by_domain ? "failure domain" : "node");
+		       "on one of them%s.\n",
+		       snapshot->cluster.fails_by_domain ? "failure domain" : "node",
+		       has_yielder(snapshot) ? ", unless it has yield=yes" : "");
 	print_unplaced(plans);
 	json_decref(plans);
 	return covered ? EXIT_OK : EXIT_FAILED;

@@ -150,7 +150,8 @@ static const struct cli_command commands[] = {
 		.run = cmd_vm_rehearsal_screen,
 		.brief = "save the screen of a guest that did not come up",
 		.help = "Saves the picture that the last rehearsal of a VM took of the guest's "
-			"screen, by default as NAME-rehearsal.png in the current directory.",
+			"screen, by default as NAME-rehearsal.png in the current directory. "
+			"An existing file of that name is replaced.",
 		.example = "  clusterctl vm rehearsal-screen web1",
 	},
 	{

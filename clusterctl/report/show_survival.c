@@ -42,7 +42,7 @@ static enum consequence consequence_of(const json_t *row)
 /* The rows of one consequence, joined. */
 struct toll {
 	struct buf causes, remedies;
-	json_int_t lost, late, back_ms;
+	json_int_t lost, late, yielding, back_ms;
 	const json_t *slowest; /* the row that has that back_ms */
 	unsigned kinds_n;
 	bool is_partial;
@@ -57,6 +57,7 @@ static void raise_to(json_int_t *most, json_int_t value)
 static void add_row(struct toll *toll, const json_t *row)
 {
 	raise_to(&toll->lost, field_number(row, "lost"));
+	raise_to(&toll->yielding, field_number(row, "yielding"));
 	raise_to(&toll->late, field_number(row, "late"));
 	if (field_number(row, "back_ms") > toll->back_ms)
 		toll->slowest = row;
@@ -197,7 +198,8 @@ static void say_effect(const struct toll *toll, enum consequence consequence, st
 		break;
 	case OPTED_OUT:
 		say_vms(text, toll->lost, "that is", "that are");
-		buf_printf(text, " not set to fail over %s down, and any others come back",
+		buf_printf(text, " set to yield, or not to fail over, %s down, and any others "
+			   "come back",
 			   toll->lost == 1 ? "stays" : "stay");
 		break;
 	case BACK:
@@ -211,6 +213,11 @@ static void say_effect(const struct toll *toll, enum consequence consequence, st
 	default:
 		buf_append_str(text, "no VM goes down");
 	}
+	if (!toll->yielding)
+		return;
+	buf_append_str(text, "; on other nodes, ");
+	say_vms(text, toll->yielding, "is", "are");
+	buf_append_str(text, " shut down to give way (yield=yes)");
 }
 
 void show_survival_summary(const json_t *rows, bool are_all, struct buf *text)

@@ -211,6 +211,7 @@ json_t *incident_story_yielder(const struct view *view)
 {
 	const Wire__Incident *incident = view->whole->record;
 	const Wire__IncidentYielder *row = view->record;
+	const Wire__Vm *vm = state_vm(view->source->state, row->vm);
 	char time[TEXT_QUANTITY_SIZE];
 	const char *other = "";
 	struct buf text = { 0 };
@@ -223,6 +224,8 @@ json_t *incident_story_yielder(const struct view *view)
 			   row->name, other, text_format_ms(time, row->off_ms - row->begun_ms));
 	else
 		buf_printf(&text, MSG_YIELD_WAS_ASKED, row->name, other);
+	if (row->off_ms && vm && vm->yielded && vm->yielded->vm == row->for_vm)
+		buf_printf(&text, "; %s", MSG_YIELD_IS_STILL_OUT);
 	return view_buf(&text);
 }
 
@@ -249,13 +252,17 @@ static uint64_t back_ms(const Wire__IncidentVm *row)
 	return row->ready_ms > row->up_ms ? row->ready_ms : row->up_ms;
 }
 
-static const Wire__IncidentVm *last_back(const Wire__Incident *incident)
+/* A VM that yields is meant to wait for room, so its outage is not one to shorten. */
+static const Wire__IncidentVm *last_back(const struct state *state, const Wire__Incident *incident)
 {
 	const Wire__IncidentVm *last = NULL;
 
-	for (size_t i = 0; i < incident->n_vms; i++)
-		if (back_ms(incident->vms[i]) > (last ? back_ms(last) : 0))
+	for (size_t i = 0; i < incident->n_vms; i++) {
+		const Wire__Vm *vm = state_vm(state, incident->vms[i]->vm);
+
+		if (!(vm && vm->yields) && back_ms(incident->vms[i]) > (last ? back_ms(last) : 0))
 			last = incident->vms[i];
+	}
 	return last;
 }
 
@@ -326,7 +333,7 @@ static json_t *say_outage(const struct state *state, const Wire__Incident *incid
 
 json_t *incident_story_shorter(const struct view *view)
 {
-	const Wire__IncidentVm *last = last_back(view->record);
+	const Wire__IncidentVm *last = last_back(view->source->state, view->record);
 
 	return last ? say_outage(view->source->state, view->record, last) : json_array();
 }

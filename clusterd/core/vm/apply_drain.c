@@ -10,6 +10,7 @@
 #include "clusterd/core/state/apply_context.h"
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/vm/drain.h"
+#include "clusterd/core/vm/yield.h"
 #include "messages/maintain.h"
 #include "messages/vm.h"
 
@@ -297,4 +298,6 @@ void apply_node_resume(struct apply *apply)
 	if (resume->failback)
 		snprintf(apply->text, sizeof(apply->text), MSG_VM_RESUMED_FAILBACK, resume->name,
 			 n);
+	if (resume->failback)
+		apply_yield_advise_failback(apply, state_node(apply->state, apply->id));
 }

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/mem.h"
 #include "clusterd/core/overlap/work.h"
+#include "clusterd/core/placement/place.h"
 #include "clusterd/core/placement/usage.h"
 #include "clusterd/core/vm/yield.h"
 #include "messages/vm.h"
@@ -116,4 +117,28 @@ void apply_yield_advise(struct apply *apply, const Wire__Vm *vm)
 	else if (vm->is_windows)
 		snprintf(apply->text, sizeof(apply->text), MSG_YIELD_WINDOWS, vm->name,
 			 YIELD_GRACE_S);
+}
+
+void apply_yield_advise_failback(struct apply *apply, const Wire__Node *node)
+{
+	size_t n = state_count(apply->state, WIRE__TABLE__TABLE_VM);
+	const Wire__Vm *yielder = NULL;
+	char room[256];
+
+	for (size_t i = 0; i < n; i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (vm->yields && vm->owner == node->id && vm->n_maybe)
+			yielder = vm;
+	}
+	for (size_t i = 0; yielder && i < n; i++) {
+		const Wire__Vm *vm = state_at(apply->state, WIRE__TABLE__TABLE_VM, i);
+
+		if (!vm->queued || vm->queued->to != node->id ||
+		    place_has_room(apply->state, NULL, vm, node, room, sizeof(room)))
+			continue;
+		snprintf(apply->text, sizeof(apply->text), MSG_YIELD_BLOCKS_FAILBACK, node->name,
+			 vm->name, yielder->name);
+		return;
+	}
 }

@@ -34,5 +34,7 @@ bool yield_is_meek(const Wire__Vm *vm);
 const char *apply_yield_step(struct apply *apply, Wire__Vm *vm, const Wire__VmStep *step);
 /* Tells the user what yield=yes means for this VM, where that may be a surprise. */
 void apply_yield_advise(struct apply *apply, const Wire__Vm *vm);
+/* The same if such VMs have taken the room to which a failback sends another VM. */
+void apply_yield_advise_failback(struct apply *apply, const Wire__Node *node);
 
 #endif

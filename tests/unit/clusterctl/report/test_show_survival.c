@@ -86,8 +86,8 @@ static void test_other_consequences(void)
 		"If a network of Corosync fails (link/0), the outcome is unknown.\n"
 		"If a node crashes (node/n2), 1 VM comes back later than the setting back= "
 		"allows.\n"
-		"If a node crashes (node/n1), 1 VM that is not set to fail over stays down, and "
-		"any others come back.\n"));
+		"If a node crashes (node/n1), 1 VM that is set to yield, or not to fail over, "
+		"stays down, and any others come back.\n"));
 }
 
 static void test_nothing_is_hidden(void)

@@ -341,6 +341,53 @@ static void test_no_needless_power_off(void)
 	}
 }
 
+static void ask(struct world *world, Wire__Command *command)
+{
+	world_ask(world, 2, command);
+	expect_accepted(world);
+}
+
+static void test_late_failback(void)
+{
+	struct world *world = full_cluster();
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__NodeResume resume = WIRE__NODE_RESUME__INIT;
+
+	drain(world, "n1", false);
+	resume.name = (char *)"n1";
+	command.body_case = WIRE__COMMAND__BODY_NODE_RESUME;
+	command.node_resume = &resume;
+	ask(world, &command);
+	world_settle(world, 60000);
+	CU_ASSERT(world_runs(world, "test1") == 1 && world_runs(world, "test2") == 1);
+	resume.failback = true;
+	ask(world, &command);
+	CU_ASSERT(message_is(world_verdict(world)->text, MSG_YIELD_BLOCKS_FAILBACK));
+	world_free(world);
+}
+
+/* All are saved at once, and one of their nodes takes no VM afterwards. */
+static void test_restores_share_no_room(void)
+{
+	struct world *world = full_cluster();
+	Wire__Command command = WIRE__COMMAND__INIT;
+	Wire__ClusterStop stop = WIRE__CLUSTER_STOP__INIT;
+	Wire__ClusterStart start = WIRE__CLUSTER_START__INIT;
+
+	stop.save = true;
+	command.body_case = WIRE__COMMAND__BODY_CLUSTER_STOP;
+	command.cluster_stop = &stop;
+	ask(world, &command);
+	world_settle(world, 60000);
+	drain(world, "n1", false);
+	command.body_case = WIRE__COMMAND__BODY_CLUSTER_START;
+	command.cluster_start = &start;
+	ask(world, &command);
+	world_settle(world, 60000);
+	CU_ASSERT(count_on(world, 2) == 2 && count_on(world, 3) == 2);
+	world_free(world);
+}
+
 UNIT_MAIN("clusterd/core/vm/yield", { "the level", test_level }, { "a failover", test_failover },
 	  { "a VM that is needed stays", test_needed_vm_stays },
 	  { "a slow guest is powered off", test_slow_guest_is_powered_off },
@@ -350,4 +397,6 @@ UNIT_MAIN("clusterd/core/vm/yield", { "the level", test_level }, { "a failover",
 	  { "saved VMs return one by one", test_saved_return_one_by_one },
 	  { "a quick migration keeps its room", test_quick_migration_keeps_its_room },
 	  { "a busy VM is passed over", test_busy_vm_is_passed_over },
-	  { "no needless power-off", test_no_needless_power_off })
+	  { "no needless power-off", test_no_needless_power_off },
+	  { "a late failback", test_late_failback },
+	  { "restores share no room", test_restores_share_no_room })
