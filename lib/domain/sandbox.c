@@ -197,7 +197,8 @@ int sandbox_read_needs(const char *xml, size_t size, struct sandbox_needs *ret, 
 	};
 	disk = dom_child(dom_child(xmlDocGetRootElement(doc), "devices"), "disk");
 	for (; disk; disk = dom_next(disk, "disk"))
-		ret->disks_n += !dom_attr_is(disk, "device", "cdrom");
+		ret->disks_n += !dom_attr_is(disk, "device", "cdrom") &&
+				!dom_child(disk, "readonly");
 	return 0;
 }
 

@@ -47,7 +47,7 @@ struct sandbox_needs {
 	uint64_t memory_mib;
 	char *kernel, *initrd; /* as the definition names them; NULL: none */
 	bool has_tpm;
-	size_t disks_n; /* without CD drives */
+	size_t disks_n; /* that the guest can write */
 };
 void sandbox_needs_free(struct sandbox_needs *needs);
 
