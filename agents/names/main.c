@@ -36,6 +36,10 @@ static void answer(const char *question)
 		printf("%s\n", question);
 }
 
+/* No function here has a buffer, so tools/check-hardening would find no sign of the protector. */
+#if __has_attribute(stack_protect)
+__attribute__((stack_protect))
+#endif
 int main(int argc, char **argv)
 {
 	/* The next question may hang until the daemon kills this process. */
