@@ -17,6 +17,8 @@ note "the plans name who would give way"
 done_ ctl vm set 'test*' yield=yes
 has "the headroom" 'n2 +test1 +none: it gives way to db2 on n1' "$(ctl headroom)"
 done_ ctl headroom
+has "its verdict" 'can restart on one of them, unless it has yield=yes' "$(ctl headroom)"
+has "the summary" '1 VM is shut down to give way' "$(ctl survives | tr -s '\n ' ' ' || true)"
 has "the forecast" 'node/n2 +test1: shut down to give way' "$(ctl survives || true)"
 is_protected() { [[ $(vm_of "$1" 'd["protected"]["ok"]') == true ]]; }
 until_true "db2 is protected" is_protected db2
@@ -47,7 +49,9 @@ until_true "db2 ticks on n1" ticked_on db2 n1 "$before"
 equal "the shutdowns of test1" 1 "$(count_events yield.stops "vm test1")"
 equal "the boots of db1" 1 "$(boots db1)"
 has "the incident" 'test1 gave way to db2.* (shut down in|was off after) [0-9]' "$(ctl incident show)"
+has "the incident" 'test1 gave way.*STILL DOWN' "$(ctl incident show)"
 has "the status" 'WARNING.*2 VMs have given way, or wait for room' "$(status)"
 lab start n2
 for name in test1 test2; do until_true "$name is back" runs_on $name n2; done
+equal "VMs that the incident calls down" "" "$(ctl incident show | grep 'STILL DOWN' || true)"
 equal "the shutdowns of test1" 1 "$(count_events yield.stops "vm test1")"
