@@ -81,6 +81,7 @@ struct leader {
 	uint64_t follow_ms;		/* VMs were last found to follow others; 0 = none are */
 	bool starting;			/* in this run VMs were given places, or are about to be */
 	int64_t promised[65][PLAN_RESOURCES]; /* by node, what this run has given to VMs */
+	int outrun_priority; /* of a saved VM whose room this run has given to another one */
 	uint64_t claimant;		/* less important VMs that yield leave it the room */
 	uint32_t claiming_drain;	/* all VMs that yield leave the room to this node's VMs */
 	uint64_t placed_ms;		/* VMs were given their places last */

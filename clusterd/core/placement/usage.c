@@ -216,7 +216,7 @@ uint64_t node_usage_memory_digest(const struct state *state, const struct loads 
 
 int node_usage_priority(const Wire__Vm *vm)
 {
-	return vm->priority == WIRE__VM__PRIORITY__HIGH	 ? 2
+	return vm->priority == WIRE__VM__PRIORITY__HIGH	 ? NODE_USAGE_PRIORITY_MAX
 	       : vm->priority == WIRE__VM__PRIORITY__LOW ? 0
 							 : 1;
 }

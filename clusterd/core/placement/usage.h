@@ -39,6 +39,7 @@ int64_t node_usage_others(const struct loads *loads, const Wire__Node *node);
 uint64_t node_usage_memory_digest(const struct state *state, const struct loads *loads);
 
 /* 0 is the lowest. */
+enum { NODE_USAGE_PRIORITY_MAX = 2 };
 int node_usage_priority(const Wire__Vm *vm);
 
 /*

@@ -165,16 +165,23 @@ static bool propose_on(struct core *core, const Wire__Vm *vm, Wire__Vm__Phase ne
 	return true;
 }
 
-/* Saved VMs are placed one by one. One that has lost its room is placed anew after the commit. */
+/*
+ * Saved VMs are placed one by one. One that has lost its room is placed anew after the commit, and
+ * those of a lower priority wait for that.
+ */
 static void propose_restore(struct core *core, const Wire__Vm *vm, uint32_t node,
 			    const char *detail, struct update *update)
 {
 	const int64_t *promised = core->leader->promised[node];
 
+	if (node_usage_priority(vm) < core->leader->outrun_priority)
+		return;
 	if (!promised[PLAN_MEMORY] ||
 	    place_has_room_beside(core->state, &core->loads, vm, state_node(core->state, node),
 				  promised))
 		propose_on(core, vm, WIRE__VM__PHASE__RESTORING, node, detail, update);
+	else
+		core->leader->outrun_priority = node_usage_priority(vm);
 }
 
 /* The VM no longer waits for nodes; its next wait begins with the full time. */
@@ -720,9 +727,32 @@ static uint64_t *take_vms(struct core *core, size_t *ret_n)
 	return ids;
 }
 
+static void give_turn(struct core *core, uint64_t id, const Wire__Vm *vm, struct update *update)
+{
+	struct vm_turn turn = reconcile_queue_begin_vm(core, id, update);
+
+	if (vm)
+		reconcile_vm(core, vm, update);
+	reconcile_queue_end_vm(core, RECONCILER_LEADER, &turn, update);
+}
+
+/* No VM gives way to a restore, so the important ones must get the room first. */
+static void restore_by_priority(struct core *core, const uint64_t *ids, size_t n,
+				struct update *update)
+{
+	core->leader->outrun_priority = 0;
+	for (int priority = NODE_USAGE_PRIORITY_MAX; priority >= 0; priority--)
+		for (size_t i = 0; i < n; i++) {
+			const Wire__Vm *vm = state_vm(core->state, ids[i]);
+
+			if (node_usage_priority(vm) == priority)
+				give_turn(core, ids[i], vm, update);
+		}
+}
+
 void leader_vms(struct core *core, struct update *update)
 {
-	size_t n;
+	size_t n, saved_n = 0;
 	uint64_t *ids = take_vms(core, &n);
 
 	unwatch_removed_vms(core);
@@ -731,11 +761,12 @@ void leader_vms(struct core *core, struct update *update)
 	start_vms(core, ids, n, update);
 	for (size_t i = 0; i < n; i++) {
 		const Wire__Vm *vm = state_vm(core->state, ids[i]);
-		struct vm_turn turn = reconcile_queue_begin_vm(core, ids[i], update);
 
-		if (vm)
-			reconcile_vm(core, vm, update);
-		reconcile_queue_end_vm(core, RECONCILER_LEADER, &turn, update);
+		if (vm && is_restored(vm))
+			ids[saved_n++] = ids[i];
+		else
+			give_turn(core, ids[i], vm, update);
 	}
+	restore_by_priority(core, ids, saved_n, update);
 	free(ids);
 }

@@ -367,9 +367,8 @@ static void test_late_failback(void)
 }
 
 /* All are saved at once, and one of their nodes takes no VM afterwards. */
-static void test_restores_share_no_room(void)
+static void restart_without(struct world *world, const char *node)
 {
-	struct world *world = full_cluster();
 	Wire__Command command = WIRE__COMMAND__INIT;
 	Wire__ClusterStop stop = WIRE__CLUSTER_STOP__INIT;
 	Wire__ClusterStart start = WIRE__CLUSTER_START__INIT;
@@ -379,12 +378,31 @@ static void test_restores_share_no_room(void)
 	command.cluster_stop = &stop;
 	ask(world, &command);
 	world_settle(world, 60000);
-	drain(world, "n1", false);
+	drain(world, node, false);
 	command.body_case = WIRE__COMMAND__BODY_CLUSTER_START;
 	command.cluster_start = &start;
 	ask(world, &command);
 	world_settle(world, 60000);
+}
+
+static void test_restores_share_no_room(void)
+{
+	struct world *world = full_cluster();
+
+	restart_without(world, "n1");
 	CU_ASSERT(count_on(world, 2) == 2 && count_on(world, 3) == 2);
+	world_free(world);
+}
+
+/* Both VMs of n3 choose the same node at first, and files is younger than those that yield. */
+static void test_important_are_restored_first(void)
+{
+	struct world *world = full_cluster();
+
+	restart_without(world, "n3");
+	CU_ASSERT(world_runs(world, "db") && world_runs(world, "web"));
+	CU_ASSERT(world_runs(world, "mail") && world_runs(world, "files"));
+	CU_ASSERT(!world_runs(world, "test1") && !world_runs(world, "test2"));
 	world_free(world);
 }
 
@@ -399,4 +417,5 @@ UNIT_MAIN("clusterd/core/vm/yield", { "the level", test_level }, { "a failover",
 	  { "a busy VM is passed over", test_busy_vm_is_passed_over },
 	  { "no needless power-off", test_no_needless_power_off },
 	  { "a late failback", test_late_failback },
-	  { "restores share no room", test_restores_share_no_room })
+	  { "restores share no room", test_restores_share_no_room },
+	  { "important VMs are restored first", test_important_are_restored_first })
