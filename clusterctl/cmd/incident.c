@@ -11,6 +11,7 @@
 #include "wire/utf8.h"
 
 #include <stdarg.h>
+#include <time.h>
 
 static bool is_down(const json_t *incident)
 {
@@ -256,14 +257,13 @@ static void line_of_vm(struct table *table, const json_t *incident, const json_t
 	json_int_t up_ms = field_number(vm, "up_ms"), free_ms = field_number(vm, "free_ms");
 	json_int_t budget_ms = field_number(incident, "budget_ms");
 	const char *name = field_text(vm, "name");
-	char took[TEXT_QUANTITY_SIZE], budget[TEXT_QUANTITY_SIZE];
+	char budget[TEXT_QUANTITY_SIZE];
 
-	text_format_ms(took, (uint64_t)up_ms);
 	text_format_ms(budget, (uint64_t)budget_ms);
 	if (up_ms)
 		show_linef(table, name,
-			   "running on %s after %s (%s %s); cleared to start after %.1f s",
-			   field_text(vm, "node_name"), took,
+			   "running on %s at +%.1f s (%s %s); cleared to start at +%.1f s",
+			   field_text(vm, "node_name"), (double)up_ms / 1000,
 			   up_ms > budget_ms ? "LATE, budget" : "budget", budget,
 			   (double)free_ms / 1000);
 	else if (free_ms && field_true(vm, "awaited"))
@@ -353,20 +353,32 @@ static void print_findings(const json_t *incident)
 		      field_true(words, "dropped"));
 }
 
+/* Whoever gets the page may sit in another time zone. */
+static void line_of_begin(struct table *table, const json_t *incident)
+{
+	json_int_t lost_ms = field_number(incident, "lost_ms");
+	char time[SHOW_TIME_SIZE], zone[SHOW_TIME_SIZE] = "";
+	time_t seconds = (time_t)(lost_ms / 1000);
+	struct tm tm;
+
+	if (lost_ms > 0 && localtime_r(&seconds, &tm))
+		strftime(zone, sizeof(zone), " %z", &tm);
+	show_linef(table, is_down(incident) || is_storage(incident) ? "since" : "lost",
+		   "%s%s (+0.0 s below)", show_time(time, lost_ms), zone);
+}
+
 static void print_incident(struct ctl *ctl, const json_t *incident)
 {
 	_cleanup_(table_freep) struct table *head = table_new_plain(2);
 	_cleanup_(table_freep) struct table *timeline = table_new_plain(2);
 	_cleanup_(table_freep) struct table *vms = table_new_plain(2);
 	const char *text = field_text(incident, "text"), *who = field_text(incident, "who");
-	char time[SHOW_TIME_SIZE];
 	const json_t *vm;
 	size_t i;
 
 	show_linef(head, "id", "%" JSON_INTEGER_FORMAT, field_number(incident, "id"));
 	show_line(head, "node", field_text(incident, "name"));
-	show_line(head, is_down(incident) || is_storage(incident) ? "since" : "lost",
-		  show_time(time, field_number(incident, "lost_ms")));
+	line_of_begin(head, incident);
 	show_line(head, "verdict", verdict_of(incident));
 	show_line(head, "cause", field_text(incident, "cause"));
 	show_line(head, "proof", field_text(incident, "proven"));

@@ -36,7 +36,7 @@ await steps({
     await ui.sees(/ were spent /);
     await ui.audit("incident-page");
     const [saved] = await Promise.all([ui.page.waitForEvent("download"), ui.button("Save as text").click()]);
-    assert.match(readFileSync(await saved.path(), "utf8"), /n3 was lost[^]*Cause: not known[^]*web1: measured/);
+    assert.match(readFileSync(await saved.path(), "utf8"), /n3 was lost[^]*times are those of \w[^]*Cause: not known[^]*web1: measured/);
     await ui.page.emulateMedia({ media: "print" });
     assert.equal(await ui.body.locator(".head").first().isVisible(), false);
     await ui.shot("incident-on-paper");

@@ -4,7 +4,7 @@ import type { Incident, IncidentVm } from "../api/activity";
 import { saveText } from "../lib/event_export";
 import { useIncidents } from "../lib/lists";
 import { model } from "../lib/model";
-import { duration } from "../lib/words";
+import { duration, zoneName } from "../lib/words";
 import { Buttons } from "../ui/actions";
 import { Facts, Heading, Hint, Loaded, Panel } from "../ui/parts";
 import { IncidentPanel, forecastOf, timelineText } from "./incidents";
@@ -70,6 +70,7 @@ function textOf(part: Part): string {
 
 const reportOf = (incident: Incident) =>
   `Incident ${incident.id} of cluster ${model.status?.cluster?.name}\n${timelineText(incident)}\n` +
+  `The times are those of ${zoneName()}.\n` +
   [causeOf(incident), ...findingsOf(incident)].map(textOf).join("");
 
 const PartPanel = ({ part }: { part: Part }) =>

@@ -30,7 +30,8 @@ story=$(ctl incident show)
 note "$story"
 has "what was tried" 'power-off attempt through bmc-n3' "$story"
 has "what was the proof" "confirmation by an administrator.*proof" "$story"
-has "where the VM runs" 'word +running on n[12] after' "$story"
+has "where the VM runs" 'word +running on n[12] at \+' "$story"
+has "the time of the loss" 'lost +[-0-9]+ [0-9:]+ [-+][0-9]{4} ' "$story"
 equal "how long the VM was down, by the records" true \
 	"$(told 'd["vms"][0]["up_ms"] >= d["vms"][0]["free_ms"] > d["tries"][0]["first_ms"] > 0')"
 lab bmc n3 join
