@@ -258,7 +258,8 @@ static void judge(const struct backup_point *point, bool has_agent,
 	if (result->end == TRIAL_ANSWERED)
 		buf_printf(&verdict->text, "the guest agent responded after %s", took);
 	else if (result->end == TRIAL_ENDED)
-		buf_printf(&verdict->text, "the guest stopped after %s", took);
+		buf_printf(&verdict->text, "the guest stopped after %s: it has powered itself off, "
+			   "or its QEMU was ended", took);
 	else if (has_agent)
 		buf_printf(&verdict->text, "the guest agent did not respond within %s", took);
 	else

@@ -34,6 +34,9 @@ boot_forecast() { vm_of web 'str(d["outage"]["times"]["boot_ms"]) + " " + str("b
 via=n1
 report_emulated_cpus
 add_vault
+truncate -s 8M "$lab_dir/shared/disks/web-data.raw"
+guest_devices="<disk type='file'><driver name='qemu' type='raw'/><source file='/clusterstorage/disks/web-data.raw'/>"
+guest_devices+="<target dev='vdb' bus='virtio'/></disk>"
 add_with_agent web n3 reset
 until_true "its agent answers" lab exec n3 virsh qemu-agent-command web '{"execute": "guest-ping"}'
 done_ ctl vm set web prefer=n3,n2 ready=agent
@@ -63,6 +66,20 @@ differ "the rehearsal on record" "$recorded" "$(rehearsal_of web at_ms)"
 note "a guest that does not come up in time is a warning with a screenshot"
 refused 1 'vm rehearsal-screen web' ctl vm rehearse web --timeout 1ms
 has_failed_with_screen web
+
+note "a guest that libvirt refuses on its failover node has failed"
+hook=/etc/libvirt/hooks/qemu.d/0-refuse
+lab exec n2 sh -c "printf '#!/bin/sh\n[ \$2 != prepare ]\n' >$hook && chmod +x $hook"
+has "what the command printed" '^web on n2: failed' "$(ctl vm rehearse web || true)"
+has "the result" "^failed .*libvirt cannot start the guest" "$(rehearsal_of web result) $(rehearsal_of web text)"
+lab exec n2 rm $hook
+done_ is_clean n2
+
+note "a guest that does not come up without one of its disks is unknown"
+done_ ctl vm set web backup_skip=vdb
+refused 6 'vm rehearsal-screen web' ctl vm rehearse web --timeout 1ms
+has "the result" "may need a disk that is not in its backup" "$(rehearsal_of web text)"
+done_ ctl vm set web backup_skip=none
 
 note "a guest whose ready= needs the network is unknown"
 done_ ctl vm set web ready=tcp:192.0.2.7:80
