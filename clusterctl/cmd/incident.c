@@ -353,7 +353,7 @@ static void print_findings(const json_t *incident)
 		      field_true(words, "dropped"));
 }
 
-/* Whoever gets the page may sit in another time zone. */
+/* The reader of the page may sit in another time zone. */
 static void line_of_begin(struct table *table, const json_t *incident)
 {
 	json_int_t lost_ms = field_number(incident, "lost_ms");
