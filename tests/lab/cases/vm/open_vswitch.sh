@@ -11,6 +11,8 @@ name=switched
 
 has_bridge() { [[ $(ctl node list --json | field 'all(n["facts"]["ovs_bridges"] == ["ovsbr0"] for n in d)') == true ]]; }
 ports_on() { lab exec "$1" ovs-vsctl list-ports ovsbr0 | grep -c '^vnet' || true; }
+# A migration is over when the guest runs on its destination. The source removes its port afterwards.
+has_ports() { [[ "$(ports_on n1) $(ports_on n2)" == "$1" ]]; }
 
 for node in $(nodes); do
 	lab exec "$node" sh -ec 'mkdir -p /run/openvswitch; cd /run/openvswitch
@@ -29,9 +31,9 @@ start_on $name n1
 equal "its ports on n1" 1 "$(ports_on n1)"
 first_boot=$(boot $name)
 done_ ctl vm migrate $name n2 --live
-equal "its ports on n1 and n2" "0 1" "$(ports_on n1) $(ports_on n2)"
+until_true "only n2 has its port" has_ports "0 1"
 done_ ctl vm migrate $name n1 --quick
-equal "its ports on n1 and n2" "1 0" "$(ports_on n1) $(ports_on n2)"
+until_true "only n1 has its port" has_ports "1 0"
 ticks_on $name
 equal "its boot" "$first_boot" "$(boot $name)"
 equal "what was taken for a change from outside" 0 "$(count_events vm.changed-outside,vm.change-adopted)"
