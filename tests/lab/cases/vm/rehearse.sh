@@ -34,6 +34,7 @@ boot_forecast() { vm_of web 'str(d["outage"]["times"]["boot_ms"]) + " " + str("b
 via=n1
 report_emulated_cpus
 add_vault
+mkdir -p "$lab_dir/shared/disks"
 truncate -s 8M "$lab_dir/shared/disks/web-data.raw"
 guest_devices="<disk type='file'><driver name='qemu' type='raw'/><source file='/clusterstorage/disks/web-data.raw'/>"
 guest_devices+="<target dev='vdb' bus='virtio'/></disk>"
