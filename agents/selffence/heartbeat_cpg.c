@@ -22,7 +22,6 @@ enum {
 	TIMES_MS = 10000,		/* between looks at its times */
 	STALL_MS = 2500,		/* beyond the time in which a ring forms */
 	DISPATCH_MAX = 1000,		/* messages between two beats of this node */
-	STACK_SIZE = 512 * 1024,
 };
 
 /* ------------------------------------------------------------------ messages */
@@ -190,13 +189,17 @@ static void *heartbeat_group_thread(void *context)
 
 int heartbeat_cpg_start(struct heartbeat_cpg *group)
 {
+	/* The frame of cpg_dispatch() alone has over 1 MiB, because it holds a whole message. */
+	constexpr size_t stack_size = 2 * 1024 * 1024;
 	pthread_attr_t small;
 	pthread_t thread;
 	int r;
 
 	/* The whole stack is locked into memory. */
 	pthread_attr_init(&small);
-	pthread_attr_setstacksize(&small, STACK_SIZE);
+	pthread_attr_setstacksize(&small, stack_size);
+	/* Such a frame would reach past a guard of one page, into whatever lies below. */
+	pthread_attr_setguardsize(&small, stack_size);
 	r = pthread_create(&thread, &small, heartbeat_group_thread, group);
 	pthread_attr_destroy(&small);
 	if (r == 0)

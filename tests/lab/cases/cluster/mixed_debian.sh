@@ -5,6 +5,7 @@
 # set: long
 # setup: debian
 # limit: 600
+. "$lab_home/lib/isolation.sh"
 name=mixed plain=mixed-plain pinned=mixed-pinned
 release() { lab exec "$1" sed -n 's/^VERSION_ID="\(.*\)"/\1/p' /etc/os-release; }
 fact() { node_of "$1" "d['facts']['$2']"; }
@@ -75,13 +76,17 @@ done_ ctl vm resume $plain
 
 note "one with a machine type that only 13 has is refused, and nothing is tried"
 machine=$(fact $new machines | tr ' ' '\n' | grep '^pc-i440fx-' | sort -V | tail -n 1)
-done_ ctl vm add - --set owners=$old,$new <<-END
-	<domain type='qemu'>
-	  <name>$pinned</name>
-	  <memory unit='MiB'>64</memory>
-	  <os><type arch='x86_64' machine='$machine'>hvm</type></os>
-	</domain>
-END
+add_pinned_on() { # NODE
+	ctl_on "$1" vm add - --set owners=$old,$new <<-END
+		<domain type='qemu'>
+		  <name>$pinned</name>
+		  <memory unit='MiB'>64</memory>
+		  <os><type arch='x86_64' machine='$machine'>hvm</type></os>
+		</domain>
+	END
+}
+refused 1 'run the command on a node that can start it' add_pinned_on $old
+done_ add_pinned_on $new
 until_true "$pinned runs on $new" runs_on $pinned $new
 process=$(qemu_pids $new $pinned)
 for how in --live --quick; do
@@ -105,3 +110,11 @@ equal "what kept $plain from starting" "" "$(find_events vm.not-started "vm $pla
 lab start $new
 until_true "$pinned runs on $new again" runs_on $pinned $new
 until_true "all are up" all_up
+
+note "self-fencing works with the Corosync libraries of both"
+arm_nodes
+add_on mixed-armed n3
+n3_ends_its_guest mixed-armed
+not_reset n3
+n3_is_back
+disarm_nodes
