@@ -77,6 +77,14 @@ route_to_witness() { # add|del
 route_to_witness add
 room_of() { echo $((($(ctl_on n5 vm show "$1" --json | field 'd["owner"]') + 1) / 2)); }
 are_in_one_room() { via=n5 runs east && via=n5 runs west && [[ $(room_of east) == "$(room_of west)" ]]; }
+# If the far room had a ring with the witness for a moment, it has given up its leases there: three of five are not armed.
+waits_for_bmc() { [[ $(ctl_on n5 node show n3 --json | field 'd["state"] == "lost" and not d["self_fence"]') == true ]]; }
+is_decided() { are_in_one_room || waits_for_bmc; }
+until_true "both guests run in one room, or n3 is lost without a lease" is_decided
+if ! are_in_one_room; then
+	note "n3 has no lease, so only its BMC can prove that it is off"
+	for node in n3 n4; do lab bmc $node join; done
+fi
 until_true "both guests run in one room" are_in_one_room
 route_to_witness del
 route_between_rooms del
