@@ -8,12 +8,6 @@ shared=$lab_dir/shared
 name=server
 disk=$scratch/$name.vhdx
 tools=$scratch/tools
-appliance=$scratch/appliance
-# The machine in which libguestfs mounts disks is made of Debian's packages, which a node of the lab has no list of.
-make_appliance() {
-	supermin --build --copy-kernel -f ext2 --host-cpu x86_64 -o "$appliance" /usr/lib/*/guestfs/supermin.d
-	touch "$appliance/README.fixed"
-}
 phony() { python3 "$lab_home/lib/windows.py" "$@"; }
 import() { # DIRECTORY OF TOOLS, OPTION...
 	lab exec n1 env VIRTIO_WIN="$1/virtio-win" VIRT_TOOLS_DATA_DIR="$1/virt-tools" \
@@ -28,13 +22,12 @@ has_bridge() { node_of "$1" '"br0" in d["facts"]["bridges"]' | grep -x true; }
 
 need_programs virt-v2v:virt-v2v nbdkit:nbdkit nbdcopy:libnbd-bin hivexregedit:libwin-hivex-perl
 [[ -d /usr/share/OVMF ]] || skip "needs apt install ovmf"
-compgen -G '/boot/vmlinuz-*' >/dev/null || skip "needs apt install linux-image-amd64: libguestfs boots it"
+. "$lab_home/lib/guestfs.sh"
 
 note "a disk of Hyper-V, of the generation that boots by UEFI"
 done_ phony uefi "$scratch/raw"
 done_ qemu-img convert -f raw -O vhdx "$scratch/raw" "$disk"
 done_ phony tools "$tools"
-done_ make_appliance
 sum=$(sha256sum "$disk")
 for node in $(nodes); do
 	done_ lab exec "$node" ip link add br0 type bridge
