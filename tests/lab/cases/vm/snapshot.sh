@@ -59,7 +59,11 @@ note "nor is such an older file added to a running guest"
 qemu-img create -q -f qcow2 "$disks/data.qcow2" 16M
 qemu-img create -q -f qcow2 -b data.qcow2 -F qcow2 "$disks/data.snap"
 touch -d 'next hour' "$disks/data.snap"
-refused 1 "has a newer overlay, .*data.snap, " ctl vm disk add $name /clusterstorage/$name/data.qcow2
+refused 1 "data.snap is built on .*data.qcow2" ctl vm disk add $name /clusterstorage/$name/data.qcow2
+# clusterctl searches only the volumes. Elsewhere the VM's node has to notice the overlay.
+lab exec "$(owner $name)" sh -c "mkdir -p /var/lib/local-images && cp -p /clusterstorage/$name/data.* /var/lib/local-images"
+refused 1 "has a newer overlay, .*data.snap, " ctl vm disk add $name /var/lib/local-images/data.qcow2
+lab exec "$(owner $name)" rm /var/lib/local-images/data.{qcow2,snap}
 equal "its disks" 1 "$(vm_of $name 'len(d["essence"]["disks"])')"
 
 note "libvirt moves none live that has a snapshot"
