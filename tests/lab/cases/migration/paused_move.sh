@@ -78,5 +78,7 @@ until_true "the source has given up" lab exec n1 bash -c "virsh domjobinfo $name
 lab exec n2 kill -CONT "$libvirtd"
 until_true "the move has failed" failed
 until_true "nothing of it is on n2" no_qemu n2 $name
+# With a silent destination, the operation fails at once, and the VM is free only when n2 has reported its copy gone.
+until_true "it is settled" settled $name
 is_stuck_on n1
 goes_on_from "$before"
