@@ -27,6 +27,19 @@ static bool is_calling(const struct core *core)
 	return idmap_count(&core->executor->fences) > 0;
 }
 
+/*
+ * Of two voters, the one without guests stands by for the other. If the other did not, it would
+ * spend on the start of its agent the lead that fence.delay_s gives it.
+ */
+static bool is_urgent(const struct core *core, uint32_t node)
+{
+	struct voters voters;
+
+	state_voters(core->state, &voters);
+	return node_may_hold_managed(core->state, node) ||
+	       voters_other(&voters, core->node) == node;
+}
+
 void exec_stand_by(struct core *core, uint64_t silent, struct update *update)
 {
 	if (silent & core->standing.ring)
@@ -40,8 +53,7 @@ void exec_stand_by(struct core *core, uint64_t silent, struct update *update)
 		const Wire__Fence *devices[FENCE_DEVICES_MAX], *wrong;
 
 		if ((silent & core->standing.ring & vm_phase_bit(node)) && node != core->node &&
-		    node_may_hold_managed(core->state, node) &&
-		    leader_devices(core->state, node, devices, &wrong))
+		    is_urgent(core, node) && leader_devices(core->state, node, devices, &wrong))
 			core_ask_fence(core, devices[0], node, WIRE__FENCE_CALL__ACTION__STAND_BY,
 				       update);
 	}
