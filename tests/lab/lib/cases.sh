@@ -58,8 +58,16 @@ print_table() {
 	done
 }
 
+# Prints FILE:FUNCTION. The library would call the case's function in place of its own, and might then wait
+# for nothing. Only nodes is meant to be replaced, by a case that removes a node.
+replaced_functions() {
+	local names
+	names=$(grep -oP '^\w+(?=\(\))' "$lab_home/lib/testlib.sh" | grep -vx nodes | paste -sd '|')
+	grep -oHP "^\s*\K($names)(?=\(\))" "$lab_home"/cases/*/*.sh || true
+}
+
 check_cases() {
-	local name wrong=0
+	local file name wrong=0
 	for name in $(cases); do
 		[[ " $sets " != *" $(header "$name" set) "* ]] || continue
 		echo "the case $name is in no set: add '# set: SET' to its first lines, with one of: $sets"
@@ -69,6 +77,10 @@ check_cases() {
 		echo "two cases have the name $name"
 		wrong=1
 	done
+	while IFS=: read -r file name; do
+		echo "the case $(basename "$file" .sh) replaces $name of testlib.sh: give its function another name"
+		wrong=1
+	done < <(replaced_functions)
 	echo "run-tests: $(cases | wc -l) cases"
 	return $wrong
 }

@@ -4,11 +4,11 @@
 # set: more
 # lab: fresh --emulated
 . "$lab_home/lib/planted_cpu.sh"
-state() {
+progress() {
 	{ ctl maintain status --json || true; } |
 		field '(lambda m: " ".join([m["state"]] + [t["step"] for t in m["turns"]] + [m["problem"]]))(d["maintenance"])'
 }
-is_at() { state | tee /dev/stderr | grep -E "^$1" >/dev/null; }
+is_at() { progress | tee /dev/stderr | grep -E "^$1" >/dev/null; }
 
 report_emulated_cpus
 plant n2 ''
@@ -28,7 +28,7 @@ done_ ctl maintain start --yes --nodes n2,n3 --reboot no --soak 1d --run '
 	kill "$(pgrep -f "^[^ ]*clusterd-agent-vm")"
 	while clusterctl cpu show n2 | grep -qw avx2; do sleep 0.2; done'
 until_true "it has stopped" is_at stopped
-has "where and why" "^stopped checking waiting .*patched node: db\. .*clusterctl vm stop.* avx2" "$(state)"
+has "where and why" "^stopped checking waiting .*patched node: db\. .*clusterctl vm stop.* avx2" "$(progress)"
 has "the status" "patched node: db" "$(ctl status || true)"
 has "cpu list" "db .*n2 lacks .*avx2" "$(ctl cpu list)"
 

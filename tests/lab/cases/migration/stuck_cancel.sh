@@ -24,7 +24,7 @@ hold_a_migration() {
 }
 
 # A new agent repeats the migration, so the guest may end up on either node.
-runs_on() {
+goes_on() {
 	done_ lab exec n1 rm /run/switch-hold
 	ticks_on $name
 	until_true "it is settled" settled $name
@@ -47,14 +47,14 @@ note "libvirt cancels, because the destination's libvirtd is gone"
 hold_a_migration
 lab service n2 restart libvirtd
 until_true "QEMU cancels" is_cancelling
-runs_on
+goes_on
 
 note "the agent that began the migration is gone"
 hold_a_migration
 kill_agents n1
 lab exec n1 virsh domjobabort $name || true
 until_true "QEMU cancels" is_cancelling
-runs_on
+goes_on
 
 note "the guest was paused before"
 until_true "all are up" all_up
@@ -80,13 +80,13 @@ note "QEMU cancels and resumes the guest, while libvirt is about to wait for its
 hold_a_migration
 done_ ctl vm cancel $name --no-wait
 until_true "QEMU has resumed the guest" has_resumed
-runs_on
+goes_on
 
 note "the same, when the agent that began the migration is gone"
 hold_a_migration
 kill_agents n1
 until_true "QEMU has resumed the guest" has_resumed
-runs_on
+goes_on
 until_true "it has moved" move_to n3
 ticks_on $name
 equal "its boot" "$one_boot" "$(boot $name)"

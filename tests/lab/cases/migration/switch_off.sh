@@ -43,7 +43,7 @@ boot='
 	exec /lib/systemd/systemd --system --unit=lab.target'
 systemd() { lab exec n1 pgrep -x systemd; }
 is_ready() { lab exec n1 nsenter -t "$(systemd)" -a /usr/bin/systemctl is-active clusterd-drain.service; }
-is_off() { ! systemd; }
+has_ended() { ! systemd; }
 
 add_on leaver n1
 lab exec n1 unshare --pid --fork --mount --mount-proc bash -c "$boot" boot "$LAB_BUILD" "$program" \
@@ -51,7 +51,7 @@ lab exec n1 unshare --pid --fork --mount --mount-proc bash -c "$boot" boot "$LAB
 until_true "the unit is active" is_ready
 equal "where the VM is while the machine runs" n1 "$(owner leaver)"
 lab exec n1 nsenter -t "$(systemd)" -a /usr/bin/systemctl start --no-block poweroff.target
-until_true "systemd has ended" is_off
+until_true "systemd has ended" has_ended
 equal "services that were stopped, and guests that were there then" \
 	"clusterd 0 corosync 0 iscsid 0 libvirtd 0" "$(lab exec n1 sort /run/stopped | xargs)"
 [[ $(owner leaver) != n1 ]] || fail "leaver is on n1 still"

@@ -6,7 +6,7 @@ shared=$lab_dir/shared
 mould=/clusterstorage/mould
 guests+=(shop shop-old shop-older mould)
 disks() { (cd "$shared" && echo shop*/[sv]da*); }
-add() { done_ ctl vm add "$1" --memory 64M --firmware uefi --disk shared:1M,format=qcow2 --stopped; }
+add_stopped() { done_ ctl vm add "$1" --memory 64M --firmware uefi --disk shared:1M,format=qcow2 --stopped; }
 takes_the_name() { # WORDS OF CLUSTERCTL
 	done_ ctl "$@"
 	has "the disks" '^shop/vda.qcow2 shop@2/vda.qcow2 shop@3/vda.qcow2$' "$(disks)"
@@ -16,8 +16,8 @@ takes_the_name() { # WORDS OF CLUSTERCTL
 
 mkdir "$scratch/store"
 done_ ctl volume add store "dir:$scratch/store" --declared-shared --for backups
-add shop
-add mould
+add_stopped shop
+add_stopped mould
 done_ ctl vm rename shop shop-old
 done_ ctl vm clone mould shop --stopped
 done_ ctl vm start shop
@@ -35,7 +35,7 @@ takes_the_name vm import $mould/local.xml --copy-disks shared --name shop --stop
 takes_the_name vm backup restore shop-older --as shop
 
 note "later disks stay out of the renamed VMs' directories, too"
-add shop
+add_stopped shop
 done_ ctl vm disk add shop shared:1M --format qcow2
 done_ ctl vm backup now shop
 done_ ctl vm backup restore shop --in-place --disk vdb --yes
