@@ -28,8 +28,8 @@ static bool is_calling(const struct core *core)
 }
 
 /*
- * Of two voters, the one without guests stands by for the other. If the other did not, it would
- * spend on the start of its agent the lead that fence.delay_s gives it.
+ * Two voters stand by for each other even if one has no guests. The voter with the guests would
+ * otherwise spend its lead (fence.delay_s) on the start of its agent, while the other is ready.
  */
 static bool is_urgent(const struct core *core, uint32_t node)
 {

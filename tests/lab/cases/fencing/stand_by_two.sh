@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# of two voters, the one with the guest gets ready to fence, too: the other must not be the faster one
+# both of two voters get ready to fence, so that the one without a guest is not the faster one
 # SPDX-License-Identifier: GPL-2.0-or-later
 # lab: fresh -n 2 --token 20000
 # set: more
