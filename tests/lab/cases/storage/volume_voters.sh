@@ -37,6 +37,8 @@ equal "nodes that went on alone" 0 "$(count_events fence.alone-off,fence.alone-f
 writes_on kept data1 n1
 
 note "it stays away: the one with the guest goes on"
+# A fence call takes about as long as the default lead on an emulated node that also runs a guest.
+set_for_now fence.delay_s 60
 may_fence n2
 cut_link
 until_true "n2 has no power" has_no_power n2
