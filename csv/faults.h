@@ -14,6 +14,7 @@ enum volume_fault {
 	VOLUME_LATE = 1 << 7,		/* a call about it hangs */
 	VOLUME_REFUSED = 1 << 8,	/* an administrator must do what the reason says */
 	VOLUME_STRAY = 1 << 9,		/* a disk is in use that the cluster does not know */
+	VOLUME_KEEPS_LOCKS = 1 << 10,	/* long after its cut-off, the node still holds locks */
 };
 
 #endif

@@ -162,6 +162,14 @@ void reconcile_heartbeats(struct volume_reconciler *s, bool are_there)
 	s->has_beats = are_there;
 }
 
+void reconcile_locks(struct volume_reconciler *s, bool are_held, uint64_t now_ms)
+{
+	if (!are_held || !s->order.evict)
+		s->locks_ms = 0;
+	else if (!s->locks_ms)
+		s->locks_ms = now_ms ? now_ms : 1;
+}
+
 /* ---------------------------------------------------------------- what is next */
 
 static bool id_is_listed(const uint64_t *ids, size_t n, uint64_t id)
@@ -771,6 +779,11 @@ static bool still_works(const struct volume_reconciler *s)
 	return s->kind.has_lun && n;
 }
 
+static bool keeps_locks(const struct volume_reconciler *s, uint64_t now_ms)
+{
+	return s->locks_ms && s->order.evict && now_ms >= s->locks_ms + RECONCILE_LOCKS_MS;
+}
+
 bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		    struct reconcile_report *ret)
 {
@@ -788,6 +801,7 @@ bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		.keeps = s->keeps,
 		.grown = s->grown,
 	};
+	bool is_urgent;
 
 	for (size_t i = 0; i < s->order.cut_n; i++)
 		if (is_done(s, s->order.cut[i]))
@@ -796,8 +810,14 @@ bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		if (id_is_listed(s->made, s->made_n, s->order.make[i]))
 			news.made[news.made_n++] = s->order.make[i];
 	/* A hanging call, for which the next look waits, may itself wait for a cut. */
-	if (!s->has_order || ((!s->is_told || s->is_settling) &&
-			      !(news.cut_n && s->order.key && s->had_key == s->order.key)))
+	is_urgent = news.cut_n && s->order.key && s->had_key == s->order.key;
+	if (keeps_locks(s, now_ms)) {
+		news.access = VOLUME_NO_ACCESS;
+		news.faults |= VOLUME_KEEPS_LOCKS;
+		news.reason = MSG_VOLUME_KEEPS_LOCKS;
+		is_urgent = true;
+	}
+	if (!s->has_order || ((!s->is_told || s->is_settling) && !is_urgent))
 		return false;
 	news.epoch = news.owned ? s->order.epoch : 0;
 	*ret = news;

@@ -67,6 +67,7 @@ enum {
 	RECONCILE_FAILOVER_MS = 60000,  /* if the order names no time */
 	RECONCILE_PORTALS_MS = 30000,   /* between two logins to missing portals */
 	RECONCILE_SYNC_USAGE_MS = 30000, /* between two TALLY */
+	RECONCILE_LOCKS_MS = 60000,     /* for a node that is cut off to release its locks */
 	RECONCILE_MAKE_MAX = 16,        /* disks that are made in turns */
 };
 
@@ -191,6 +192,7 @@ struct volume_reconciler {
 	bool is_released;		/* UNMOUNT went well, of a kind that is not mounted */
 	bool has_leftover;		/* a step of an earlier agent still hangs */
 	bool has_beats;			/* clusterd-beat still has the volume open */
+	uint64_t locks_ms;		/* since when it is cut off with locks; 0: it is not */
 	uint32_t asked, grown;		/* as in the news */
 	bool keeps;
 
@@ -216,6 +218,11 @@ void reconcile_leftover(struct volume_reconciler *reconciler, bool is_there);
  * volume is unmounted by force. So only a forced unmount does not wait for it.
  */
 void reconcile_heartbeats(struct volume_reconciler *reconciler, bool are_there);
+/*
+ * Whether this node holds locks of the file system. If it does so RECONCILE_LOCKS_MS after it was
+ * cut off, it reports VOLUME_KEEPS_LOCKS, whatever hangs.
+ */
+void reconcile_locks(struct volume_reconciler *reconciler, bool are_held, uint64_t now_ms);
 
 /* The next step to begin. The agent reports its begin, and asks again, until it is NOTHING. */
 struct reconcile_step reconcile_next(const struct volume_reconciler *reconciler, uint64_t now_ms);

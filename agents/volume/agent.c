@@ -372,6 +372,10 @@ static void look_around(struct volume_agent *agent)
 	}
 	reconcile_leftover(&agent->reconciler, !agent->is_alone);
 	reconcile_heartbeats(&agent->reconciler, !keep_beats_off(agent));
+	if (agent->order && agent->driver->holds_locks)
+		reconcile_locks(&agent->reconciler,
+				agent->order->evict && agent->driver->holds_locks(&agent->spec),
+				clock_ms());
 }
 
 static int take_lock(struct volume_agent *agent, uint64_t volume, char why[VOLUME_WHY_SIZE])

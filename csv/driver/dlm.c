@@ -204,6 +204,13 @@ bool dlm_has_ended(void)
 	return has_lockspaces() && !is_running();
 }
 
+bool dlm_is_member(const char *lockspace)
+{
+	_cleanup_(freep) char *path = mem_printf("/sys/kernel/dlm/%s", lockspace);
+
+	return access(path, F_OK) == 0 && is_running();
+}
+
 bool dlm_says_merge(const char *status)
 {
 	return strstr(status, "stateful_merge_wait=1") != NULL;

@@ -32,6 +32,11 @@ void dlm_stop_waiting_for_all(void);
  * locks wait, and elsewhere those for this node's locks, until it is cut off.
  */
 bool dlm_has_ended(void);
+/*
+ * Whether this node is a member of that lockspace, so that others must ask it for locks. A file
+ * system leaves it as the last step of an unmount or a withdrawal. Never blocks.
+ */
+bool dlm_is_member(const char *lockspace);
 
 /*
  * Whether dlm_controld grants no locks, because nodes that were apart are together again. That

@@ -130,6 +130,11 @@ struct volume_driver {
 	 * fail, as other nodes may wait for them. Repeated until the volume is unmounted.
 	 */
 	void (*give_up)(const struct volume_spec *spec);
+	/*
+	 * Whether other nodes may have to wait for locks of this one. The agent itself calls it, so
+	 * it must never block. NULL: the volume has no locks.
+	 */
+	bool (*holds_locks)(const struct volume_spec *spec);
 
 	int (*unmount)(const struct volume_spec *spec, bool force, char *why);
 	int (*detach)(const struct volume_spec *spec, char *why);

@@ -528,6 +528,11 @@ static void gfs2_give_up(const struct volume_spec *spec)
 		multipath_drop_below(entry.device);
 }
 
+static bool gfs2_holds_locks(const struct volume_spec *spec)
+{
+	return dlm_is_member(spec->name);
+}
+
 /*
  * gfs2_grow makes a second mount, which stays if gfs2_grow is killed, and would keep the file
  * system alive.
@@ -592,6 +597,7 @@ const struct volume_driver driver_gfs2 = {
 	.lease = block_lease,
 	.sync_usage = gfs2_sync_usage,
 	.give_up = gfs2_give_up,
+	.holds_locks = gfs2_holds_locks,
 	.unmount = gfs2_unmount,
 	.detach = block_detach,
 };

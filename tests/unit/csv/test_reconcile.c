@@ -749,6 +749,33 @@ static void test_heartbeat_hangs(void)
 	CU_ASSERT_EQUAL(news(&world).access, VOLUME_DETACHED);
 }
 
+/* The report must come also if so many looks hang that none begins under the new order. */
+static void test_keeps_locks(void)
+{
+	for (int looks_hang = 0; looks_hang < 2; looks_hang++) {
+		struct reconcile_report report = { 0 };
+		struct world world;
+
+		go_up(&world, &lun);
+		world.hangs[RECONCILE_UNMOUNT] = true;
+		world.hangs[RECONCILE_LOOK] = looks_hang;
+		reconcile_locks(&world.steps, true, world.now_ms);
+		pass(&world, RECONCILE_LOCKS_MS);
+		order(&world, &(struct reconcile_order){ .number = 2, .evict = true });
+		reconcile_locks(&world.steps, true, world.now_ms);
+		pass(&world, RECONCILE_LOCKS_MS - 100);
+		reconcile_locks(&world.steps, true, world.now_ms);
+		CU_ASSERT_EQUAL(reconcile_tell(&world.steps, world.now_ms, &report), !looks_hang);
+		CU_ASSERT_FALSE(report.faults & VOLUME_KEEPS_LOCKS);
+		pass(&world, 100);
+		CU_ASSERT_TRUE(news(&world).faults & VOLUME_KEEPS_LOCKS);
+		CU_ASSERT_EQUAL(news(&world).access, VOLUME_NO_ACCESS);
+		reconcile_locks(&world.steps, false, world.now_ms);
+		reconcile_tell(&world.steps, world.now_ms, &report);
+		CU_ASSERT_FALSE(report.faults & VOLUME_KEEPS_LOCKS);
+	}
+}
+
 /* A node that has seen nothing yet goes by the list of mounts. */
 static void test_silent_from_the_start(void)
 {
@@ -1309,7 +1336,7 @@ UNIT_MAIN("csv/reconcile", { "orders", test_orders }, { "news_of_order", test_ne
 	  { "news_of_change", test_news_of_change },
 	  { "cut_off", test_cut_off }, { "cut_off_stays", test_cut_off_stays },
 	  { "cut_off_lets_go", test_cut_off_lets_go }, { "evict", test_evict },
-	  { "tally", test_tally },
+	  { "tally", test_tally }, { "keeps_locks", test_keeps_locks },
 	  { "leases", test_leases },
 	  { "leases_after_mount", test_leases_after_mount }, { "take_over", test_take_over },
 	  { "untaken", test_untaken },
