@@ -53,21 +53,38 @@ static const Wire__Node *other_without(const struct state *state, const Wire__Vo
 	return NULL;
 }
 
+static bool was_tried_in_vain(const struct state *state, const Wire__Node *node)
+{
+	uint64_t id = node->stranded ? node->stranded->op : 0;
+	const Wire__Operation *op = state_operation(state, id);
+
+	return id && (!op || op->outcome != WIRE__OPERATION__OUTCOME__RUNNING);
+}
+
+static void say_progress(const struct state *state, const Wire__Volume *volume,
+			 const Wire__Node *node, struct buf *text)
+{
+	const Wire__Vm *bystander = stranded_bystander(state, volume, (uint32_t)node->id);
+
+	if (bystander)
+		buf_printf(text, MSG_STRANDED_EMPTYING, bystander->name);
+	else
+		buf_append_str(text, MSG_STRANDED_FENCING);
+}
+
 static void say_what_follows(const struct view_source *source, const Wire__Volume *volume,
 			     const Wire__Node *node, struct buf *text)
 {
 	const struct state *state = source->state;
-	const Wire__Vm *bystander = stranded_bystander(state, volume, (uint32_t)node->id);
 	const Wire__Node *other = other_without(state, volume, node);
 	uint64_t op_id = node->stranded ? node->stranded->op : 0;
-	const Wire__Operation *op = state_operation(state, op_id);
 	_cleanup_(buf_free) struct buf why = { 0 };
 
 	if (other)
 		buf_printf(text, MSG_STRANDED_SERVER, other->name);
 	else if (!volume->fence_on_loss)
 		buf_printf(text, MSG_STRANDED_WAITS, volume->name);
-	else if (op_id && (!op || op->outcome != WIRE__OPERATION__OUTCOME__RUNNING))
+	else if (was_tried_in_vain(state, node))
 		buf_append_str(text, MSG_STRANDED_TRIED);
 	else if (!op_id && !stranded_may_begin(state, source->standing.ring,
 					       source->standing.clock_ms, volume, node, &why))
@@ -77,10 +94,26 @@ static void say_what_follows(const struct view_source *source, const Wire__Volum
 		buf_printf(text, MSG_STRANDED_NOT_FENCED, MSG_STRANDED_NO_GAIN);
 	else if (!node->stranded)
 		buf_append_str(text, MSG_STRANDED_SOON);
-	else if (bystander)
-		buf_printf(text, MSG_STRANDED_EMPTYING, bystander->name);
 	else
-		buf_append_str(text, MSG_STRANDED_FENCING);
+		say_progress(state, volume, node, text);
+}
+
+static void say_what_frees_locks(const struct view_source *source, const Wire__Volume *volume,
+				 const Wire__Node *node, struct buf *text)
+{
+	const struct state *state = source->state;
+	_cleanup_(buf_free) struct buf why = { 0 };
+
+	if (!stranded_is_fenced_for(state, volume))
+		buf_printf(text, MSG_STRANDED_BY_HAND, MSG_STRANDED_LEVEL);
+	else if (was_tried_in_vain(state, node))
+		buf_printf(text, MSG_STRANDED_BY_HAND, MSG_STRANDED_ONCE);
+	else if (!(node->stranded && node->stranded->op) &&
+		 !stranded_may_begin(state, source->standing.ring, source->standing.clock_ms,
+				     volume, node, &why))
+		buf_printf(text, MSG_STRANDED_BY_HAND, buf_str(&why));
+	else
+		say_progress(state, volume, node, text);
 }
 
 static void list_losses(const struct view_source *source, const Wire__Volume *volume, json_t *list)
@@ -88,16 +121,22 @@ static void list_losses(const struct view_source *source, const Wire__Volume *vo
 	for (size_t i = 0; i < state_count(source->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(source->state, WIRE__TABLE__TABLE_NODE, i);
 		_cleanup_(buf_free) struct buf next = { 0 }, reason = { 0 };
-		size_t vms = 0;
+		size_t vms;
 
-		if (json_array_size(list) < LIST_MAX && stranded_has_lost(volume, node))
-			vms = stranded_count_vms(source->state, volume, (uint32_t)node->id);
-		if (!vms)
+		if (json_array_size(list) >= LIST_MAX || !stranded_has_lost(volume, node))
 			continue;
-		say_what_follows(source, volume, node, &next);
-		buf_printf(&reason, MSG_STRANDED_PROBLEM, node->name, volume->name, vms,
-			   buf_str(&next));
-		list_fault(list, volume->name, &reason);
+		vms = stranded_count_vms(source->state, volume, (uint32_t)node->id);
+		if (volume->wwid[0]) {
+			say_what_frees_locks(source, volume, node, &next);
+			buf_printf(&reason, MSG_STRANDED_LOCKS, node->name, volume->name,
+				   buf_str(&next));
+		} else if (vms) {
+			say_what_follows(source, volume, node, &next);
+			buf_printf(&reason, MSG_STRANDED_PROBLEM, node->name, volume->name, vms,
+				   buf_str(&next));
+		}
+		if (reason.len)
+			list_fault(list, volume->name, &reason);
 	}
 }
 

@@ -8,7 +8,7 @@
 
 /* The nodes whose hardware is failing. */
 json_t *node_faults_of_hardware(const struct view *view);
-/* The NFS and directory volumes that a node has lost while its VMs need them, at most 20. */
+/* The volumes that a node has lost while its VMs need them or it keeps their locks, at most 20. */
 json_t *node_faults_of_volumes(const struct view *view);
 
 /* The warning that the quorum needs a node that is to be drained, or NULL. Free it. */

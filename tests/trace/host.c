@@ -60,7 +60,7 @@ struct host {
 	unsigned rival;		  /* that has the leases of all VMs there; 0 = nobody */
 	uint64_t *leased;	  /* VMs of which this node has the lease there */
 	size_t leased_n;
-	bool withdrawn; /* until it boots */
+	bool withdrawn, keeps_locks; /* until it boots */
 	bool slow_work, works; /* at what only the owner of a volume does */
 	uint64_t slow_mib;     /* disks as large as that are not made to the end; 0: all are */
 	bool makes;	       /* such a one */
@@ -425,7 +425,7 @@ bool host_runs(const struct host *host, uint64_t vm)
 
 void host_power_off(struct host *host)
 {
-	host->agent = host->withdrawn = host->works = host->makes = false;
+	host->agent = host->withdrawn = host->keeps_locks = host->works = host->makes = false;
 	drop_asks(host, true);
 	memset(host->domains, 0, sizeof(host->domains));
 }
@@ -1299,6 +1299,10 @@ static void tell_volume(struct host *host)
 		volume.access = WIRE__VOLUME_MEMBER__ACCESS__NO_ACCESS;
 		volume.faults |= VOLUME_WITHDRAWN;
 	}
+	if (host->keeps_locks && order->evict) {
+		volume.access = WIRE__VOLUME_MEMBER__ACCESS__NO_ACCESS;
+		volume.faults |= VOLUME_KEEPS_LOCKS;
+	}
 	volume.leases = mem_new_array(uint64_t, order->n_leases);
 	volume.settled = !host->no_volume;
 	volume.beating = host->no_volume ? 0 : host->pulse;
@@ -1345,6 +1349,12 @@ void host_lose_volume(struct host *host, bool yes)
 void host_refuse(struct host *host)
 {
 	cut(host, host->key);
+	tell_volume(host);
+}
+
+void host_keep_locks(struct host *host, bool yes)
+{
+	host->keeps_locks = yes;
 	tell_volume(host);
 }
 

@@ -65,6 +65,8 @@ void host_lose_volume(struct host *host, bool yes);
 void host_refuse(struct host *host);
 /* Its file system gives up, until the node boots. */
 void host_withdraw(struct host *host);
+/* When it is cut off, it keeps the locks of the file system; at most until the node boots. */
+void host_keep_locks(struct host *host, bool yes);
 /* The heartbeats of these nodes move on the LUN, as it sees that: bit n-1 = node n. */
 void host_pulse(struct host *host, uint64_t nodes);
 /* On the LUN that node has the leases of all VMs; 0: nobody. */

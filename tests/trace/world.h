@@ -190,6 +190,8 @@ void world_lose_volume(struct world *world, unsigned node, bool yes);
 void world_refuse(struct world *world, unsigned node);
 /* Its file system on the LUN gives up, until the node boots. */
 void world_withdraw(struct world *world, unsigned node);
+/* When it is cut off, it keeps the locks of that file system; at most until the node boots. */
+void world_keep_locks(struct world *world, unsigned node, bool yes);
 /* On the LUN all see the heartbeats of these nodes move: bit n-1 = node n. At first none. */
 void world_pulse(struct world *world, uint64_t nodes);
 /* On the LUN that one has the leases of all VMs, whatever the log says; 0: nobody. */

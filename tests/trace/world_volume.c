@@ -63,6 +63,11 @@ void world_withdraw(struct world *world, unsigned node)
 	host_withdraw(world->machines[node].host);
 }
 
+void world_keep_locks(struct world *world, unsigned node, bool yes)
+{
+	host_keep_locks(world->machines[node].host, yes);
+}
+
 void world_pulse(struct world *world, uint64_t nodes)
 {
 	world->pulse = nodes;

@@ -560,7 +560,7 @@ static const struct view_field node_fields[] = {
 	  view_node_channels_mbit },
 	{ "ignore_hardware", TEXTS, "the parts whose faults do not degrade it" },
 	{ "certificates", OBJECTS, "when its certificates expire", .of = &view_expiry },
-	{ "stranded", OBJECT, "its power-off for a lost volume (`on_loss=fence`); `null`: none",
+	{ "stranded", OBJECT, "its power-off for a lost volume or for its locks; `null`: none",
 	  .of = &stranded_table },
 	{ "web", TEXT, "where browsers reach its Cockpit (`web`); `\"\"`: at the node's name" },
 	{ "held_back", TEXT, "for a lost node, why it is not fenced" },

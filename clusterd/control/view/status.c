@@ -623,7 +623,7 @@ static const struct view_field status_fields[] = {
 	{ "hardware_problems", OBJECTS, "nodes that are degraded by failing hardware",
 	  node_faults_of_hardware, &unprotected_table },
 	{ "lost_volumes", OBJECTS,
-	  "NFS and directory volumes that a node has lost while its VMs need them, at most 20",
+	  "volumes that a node has lost while its VMs need them or it keeps locks, at most 20",
 	  node_faults_of_volumes, &unprotected_table },
 	{ "late_vms", OBJECTS, "VMs that would miss their `back` if their node failed, at most 20",
 	  outage_view_late_vms, &unprotected_table },

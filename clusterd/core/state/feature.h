@@ -148,6 +148,7 @@ enum feature {
 	FEATURE_DISK_BUSES = 4,	/* records have the bus of each disk, so its change is pending */
 	FEATURE_TEST_BOOTS = 4,		/* a failover is rehearsed, and the result is on record */
 	FEATURE_NO_RESET_BEFORE_STOP = 4, /* a VM whose stop is due is not reset or rebooted */
+	FEATURE_KEPT_LOCKS = 4,		/* a cut-off node that keeps GFS2's locks is powered off */
 };
 
 /* A part of the schema that is younger than FEATURE_FIRST, and its level. */

@@ -28,12 +28,16 @@ bool apply_stranded_set_policy(struct apply *apply, Wire__Volume *volume, const 
 static void end_stranding(struct apply *apply, uint32_t id)
 {
 	Wire__Node *node = apply_edit_node(apply, id);
+	const Wire__Volume *volume =
+		state_get(apply->state, WIRE__TABLE__TABLE_VOLUME, node->stranded->volume);
 
 	if (stranded_is_leaving(node) && node->state == WIRE__NODE__STATE__UP) {
 		apply_fencing_end(apply, id, MSG_STRANDED_STALE);
 		apply_event_node(apply, WIRE__EVENT__SEVERITY__INFO, id, MSG_STRANDED_OVER);
 	}
-	apply_incident_storage_end(apply, id, node->stranded->volume);
+	/* On a LUN, the incident is that of the cut-off, which lasts. */
+	if (!volume || !volume->wwid[0])
+		apply_incident_storage_end(apply, id, node->stranded->volume);
 	record_message((ProtobufCMessage **)&node->stranded, NULL);
 	apply_commit(apply, node);
 }
@@ -70,8 +74,8 @@ void apply_node_stranded(struct apply *apply)
 		end_stranding(apply, body->node);
 		return;
 	}
-	if (!record || record->stranded || !volume || !volume->fence_on_loss ||
-	    !stranded_has_lost(volume, record) ||
+	if (!record || record->stranded || !volume ||
+	    !stranded_is_fenced_for(apply->state, volume) || !stranded_has_lost(volume, record) ||
 	    !stranded_may_fence(apply->state, nodes_up(apply->state), volume, record, &why)) {
 		apply_refuse(apply, WIRE__VERDICT__CODE__STALE, MSG_STRANDED_STALE);
 		return;
@@ -80,9 +84,11 @@ void apply_node_stranded(struct apply *apply)
 	node->stranded = wire_new(&wire__stranded__descriptor);
 	node->stranded->volume = volume->id;
 	node->stranded->incarnation = node->incarnation;
-	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, body->node, MSG_STRANDED_BEGUN,
+	apply_event_node(apply, WIRE__EVENT__SEVERITY__ERROR, body->node,
+			 volume->wwid[0] ? MSG_STRANDED_LOCKS_BEGUN : MSG_STRANDED_BEGUN,
 			 volume->name);
-	apply_incident_storage(apply, node, volume, body->missing_ms);
+	if (!volume->wwid[0])
+		apply_incident_storage(apply, node, volume, body->missing_ms);
 	apply_commit(apply, node);
 }
 

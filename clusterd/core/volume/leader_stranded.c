@@ -17,7 +17,7 @@ static bool is_alone_without(struct core *core, const Wire__Volume *volume, cons
 {
 	_cleanup_(buf_free) struct buf why = { 0 };
 
-	if (!volume->fence_on_loss || !stranded_has_lost(volume, node) ||
+	if (!stranded_is_fenced_for(core->state, volume) || !stranded_has_lost(volume, node) ||
 	    !leader_acts(core, (uint32_t)node->id))
 		return false;
 	/* The budget returns with time alone. */
@@ -58,6 +58,17 @@ static void watch_losses(struct core *core, const Wire__Volume *volume, struct u
 	}
 }
 
+/* The node's agent has waited already. */
+static void watch_locks(struct core *core, const Wire__Volume *volume, struct update *update)
+{
+	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (!node->stranded && is_alone_without(core, volume, node, update))
+			propose_stranded(core, node, volume->id, 0, update);
+	}
+}
+
 static uint64_t bystander_targets(const struct core *core, const Wire__Vm *vm, struct buf *who)
 {
 	const Wire__Node *node = state_node(core->state, vm->owner);
@@ -84,17 +95,31 @@ static void propose_power_off(struct core *core, const Wire__Node *node, struct 
 		core_propose_body(core, &begin.base, update);
 }
 
+/* Locks are in the way also of nodes that unmount the volume. */
+static bool is_called_off(const Wire__Volume *volume, const Wire__Node *node)
+{
+	if (!volume || volume->wwid[0])
+		return !volume;
+	return !volume->fence_on_loss || !volume_is_for(volume, node) ||
+	       (volume_is_mounted(volume) && volume->want != WIRE__VOLUME__WANT__WANT_ONLINE);
+}
+
+static bool has_recovered(const struct core *core, const Wire__Volume *volume,
+			  const Wire__Node *node)
+{
+	return leader_acts(core, (uint32_t)node->id) &&
+	       (volume->wwid[0] ? !stranded_has_lost(volume, node)
+				: volume_is_reached(core->state, volume, (uint32_t)node->id));
+}
+
 static void lead_stranded_node(struct core *core, const Wire__Node *node, struct update *update)
 {
 	const Wire__Volume *volume =
 		state_get(core->state, WIRE__TABLE__TABLE_VOLUME, node->stranded->volume);
-	bool is_over = !volume || !volume->fence_on_loss || !volume_is_for(volume, node) ||
-		       (volume_is_mounted(volume) &&
-			volume->want != WIRE__VOLUME__WANT__WANT_ONLINE);
+	bool is_over = is_called_off(volume, node);
 
 	if (!is_over && node->stranded->op)
-		is_over = leader_acts(core, (uint32_t)node->id) &&
-			  volume_is_reached(core->state, volume, (uint32_t)node->id);
+		is_over = has_recovered(core, volume, node);
 	else if (!is_over)
 		is_over = !stranded_is_leaving(node) ||
 			  !is_alone_without(core, volume, node, update);
@@ -116,7 +141,9 @@ void leader_stranded(struct core *core, struct update *update)
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (!volume->wwid[0])
+		if (volume->wwid[0])
+			watch_locks(core, volume, update);
+		else
 			watch_losses(core, volume, update);
 	}
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {

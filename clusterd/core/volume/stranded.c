@@ -7,9 +7,11 @@
 #include "clusterd/core/fencing/disarm.h"
 #include "clusterd/core/log/voters.h"
 #include "clusterd/core/placement/outlook.h"
+#include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/volume/volume.h"
 #include "clusterd/core/witness/disk_witness.h"
+#include "csv/faults.h"
 #include "csv/volume.h"
 #include "messages/survive.h"
 
@@ -24,15 +26,21 @@ static bool names_volume(char *const *names, size_t n, const Wire__Volume *volum
 /* A volume that is merely absent from the facts may not have been looked for yet. */
 bool stranded_has_lost(const Wire__Volume *volume, const Wire__Node *node)
 {
-	const Wire__VolumeMember *member;
+	const Wire__VolumeMember *member = volume_member(volume, (uint32_t)node->id);
 
-	if (volume->wwid[0] || node->state != WIRE__NODE__STATE__UP || !node->facts)
+	if (node->state != WIRE__NODE__STATE__UP || !node->facts)
 		return false;
+	if (volume->wwid[0])
+		return member && (member->faults & VOLUME_KEEPS_LOCKS) && !member->let_go;
 	if (!volume_is_mounted(volume))
 		return names_volume(node->facts->lost_volumes, node->facts->n_lost_volumes, volume);
-	member = volume_member(volume, (uint32_t)node->id);
 	return member && (member->access == WIRE__VOLUME_MEMBER__ACCESS__PAUSED ||
 			  member->access == WIRE__VOLUME_MEMBER__ACCESS__NO_ACCESS);
+}
+
+bool stranded_is_fenced_for(const struct state *state, const Wire__Volume *volume)
+{
+	return volume->wwid[0] ? feature_level(state) >= FEATURE_KEPT_LOCKS : volume->fence_on_loss;
 }
 
 bool stranded_hits(const Wire__Volume *volume, const Wire__Vm *vm)
@@ -64,6 +72,21 @@ static bool is_writer(const Wire__Volume *volume, const Wire__Node *node)
 	       names_volume(node->facts->written_volumes, node->facts->n_written_volumes, volume);
 }
 
+static bool is_yet_to_go(const Wire__Node *node)
+{
+	return stranded_is_leaving(node) && node->state == WIRE__NODE__STATE__UP;
+}
+
+/* A node that was powered off for its locks says nothing about an NFS server. */
+static bool was_stranded_before(const struct state *state, const Wire__Node *node)
+{
+	const Wire__Volume *volume =
+		node->stranded ? state_get(state, WIRE__TABLE__TABLE_VOLUME, node->stranded->volume)
+			       : NULL;
+
+	return volume && volume->wwid[0] ? is_yet_to_go(node) : node->stranded != NULL;
+}
+
 /* A node that is off, or was shut down, says nothing about the storage, and is not in the way. */
 static bool others_write(const struct state *state, uint64_t ring, const Wire__Volume *volume,
 			 const Wire__Node *node, struct buf *why)
@@ -79,7 +102,7 @@ static bool others_write(const struct state *state, uint64_t ring, const Wire__V
 			continue;
 		if (counts && stranded_has_lost(volume, other))
 			buf_printf(why, MSG_STRANDED_OTHER_LOST, other->name);
-		else if (other->stranded)
+		else if (was_stranded_before(state, other))
 			buf_printf(why, MSG_STRANDED_OTHER_FENCED, other->name);
 		else if (other->state == WIRE__NODE__STATE__LOST ||
 			 (other->state == WIRE__NODE__STATE__UP && !is_here))
@@ -93,6 +116,30 @@ static bool others_write(const struct state *state, uint64_t ring, const Wire__V
 	if (!writers)
 		buf_append_str(why, MSG_STRANDED_NO_OTHER);
 	return writers;
+}
+
+/* Each node that keeps locks must go, but one after the other, so that each sees the quorum. */
+static bool others_need_locks(const struct state *state, uint64_t ring, const Wire__Volume *volume,
+			      const Wire__Node *node, struct buf *why)
+{
+	size_t users = 0;
+
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+		const Wire__VolumeMember *member = volume_member(volume, (uint32_t)other->id);
+
+		if (other->id == node->id || !(ring & vm_phase_bit((uint32_t)other->id)))
+			continue;
+		if (is_yet_to_go(other)) {
+			buf_printf(why, MSG_STRANDED_OTHER_FENCED, other->name);
+			return false;
+		}
+		users += member && member->right == WIRE__VOLUME_MEMBER__RIGHT__ADMITTED &&
+			 !member->let_go;
+	}
+	if (!users)
+		buf_append_str(why, MSG_STRANDED_NO_OTHER);
+	return users;
 }
 
 static bool others_keep_quorum(const struct state *state, uint64_t ring, uint32_t node)
@@ -115,7 +162,7 @@ static bool others_keep_quorum(const struct state *state, uint64_t ring, uint32_
 bool stranded_may_fence(const struct state *state, uint64_t ring, const Wire__Volume *volume,
 			const Wire__Node *node, struct buf *why)
 {
-	if (!others_write(state, ring, volume, node, why))
+	if (!(volume->wwid[0] ? others_need_locks : others_write)(state, ring, volume, node, why))
 		return false;
 	if (!others_keep_quorum(state, ring, (uint32_t)node->id))
 		buf_append_str(why, MSG_STRANDED_NO_QUORUM);
@@ -136,6 +183,8 @@ bool stranded_would_help(const struct state *state, const struct loads *loads, u
 	bool helps = false;
 	size_t n;
 
+	if (volume->wwid[0])
+		return true;
 	projected_make(state, loads, ring, &projected);
 	n = outlook_find_hit(state, &projected, &death, &fates);
 	outlook_place(state, &projected, &death, fates, n, NULL, NULL);
@@ -168,9 +217,9 @@ bool stranded_must_leave(const struct state *state, const Wire__Volume *volume, 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *other = state_at(state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (other->fence_on_loss && stranded_has_lost(other, node) &&
+		if (stranded_is_fenced_for(state, other) && stranded_has_lost(other, node) &&
 		    stranded_hits(other, vm) &&
-		    others_write(state, nodes_up(state), other, node, &why))
+		    (other->wwid[0] || others_write(state, nodes_up(state), other, node, &why)))
 			return false;
 	}
 	return !stranded_hits(volume, vm);
@@ -196,7 +245,7 @@ bool stranded_is_ripe(const struct state *state, uint64_t ring, const Wire__Node
 	if (!stranded_is_leaving(node))
 		return false;
 	volume = state_get(state, WIRE__TABLE__TABLE_VOLUME, node->stranded->volume);
-	return volume && volume->fence_on_loss && stranded_has_lost(volume, node) &&
+	return volume && stranded_is_fenced_for(state, volume) && stranded_has_lost(volume, node) &&
 	       stranded_may_fence(state, ring, volume, node, &why) &&
 	       !stranded_bystander(state, volume, (uint32_t)node->id);
 }

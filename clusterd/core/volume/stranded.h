@@ -11,6 +11,11 @@
  * Each step needs all conditions of stranded_may_fence(). The power-off itself proves nothing: the
  * node then leaves the ring, and is fenced like any lost node. The record stays until the node has
  * the volume back, so that no second node is powered off, and this one not twice.
+ *
+ * A LUN cuts a node off instead, but that does not take the locks of GFS2 from it. If its kernel
+ * neither unmounts nor withdraws, the other nodes wait for those locks until it leaves the ring. So
+ * a node that reports VOLUME_KEEPS_LOCKS is stranded, too: at once, and without a setting. That
+ * record stays until the node is back without the locks.
  */
 
 #include "base/buf.h"
@@ -23,8 +28,13 @@ enum {
 	STRANDED_ON_LUN_MS = 30000,	/* a LUN cuts such a node off instead (csv/rights.h) */
 };
 
-/* Whether the node is up, and reports that it has lost this NFS or directory volume. */
+/*
+ * Whether the node is up, and reports that it has lost this NFS or directory volume, or that it
+ * keeps the locks of this LUN.
+ */
 bool stranded_has_lost(const Wire__Volume *volume, const Wire__Node *node);
+/* Whether such a loss of this volume leads to a power-off. */
+bool stranded_is_fenced_for(const struct state *state, const Wire__Volume *volume);
 /* Whether the VM runs from a disk on the volume. A guest lives on without its CD image. */
 bool stranded_hits(const Wire__Volume *volume, const Wire__Vm *vm);
 /* The number of such VMs on the node. */
@@ -39,7 +49,7 @@ bool stranded_may_fence(const struct state *state, uint64_t ring, const Wire__Vo
 /* The same for a power-off that is yet to be ordered, which must also be armed and in budget. */
 bool stranded_may_begin(const struct state *state, uint64_t ring, uint64_t clock_ms,
 			const Wire__Volume *volume, const Wire__Node *node, struct buf *why);
-/* Whether a VM that the loss hits could restart on another node. */
+/* Whether a VM that the loss hits could restart on another node, or locks would be freed. */
 bool stranded_would_help(const struct state *state, const struct loads *loads, uint64_t ring,
 			 const Wire__Volume *volume, uint32_t node);
 /* Whether the VM still works on that node, and so must leave before the power-off. */
