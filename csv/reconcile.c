@@ -162,8 +162,14 @@ void reconcile_heartbeats(struct volume_reconciler *s, bool are_there)
 	s->has_beats = are_there;
 }
 
+static bool keeps_locks(const struct volume_reconciler *s, uint64_t now_ms)
+{
+	return s->locks_ms && s->order.evict && now_ms >= s->locks_ms + RECONCILE_LOCKS_MS;
+}
+
 void reconcile_locks(struct volume_reconciler *s, bool are_held, uint64_t now_ms)
 {
+	s->has_kept_locks = s->order.evict && (s->has_kept_locks || keeps_locks(s, now_ms));
 	if (!are_held || !s->order.evict)
 		s->locks_ms = 0;
 	else if (!s->locks_ms)
@@ -779,11 +785,6 @@ static bool still_works(const struct volume_reconciler *s)
 	return s->kind.has_lun && n;
 }
 
-static bool keeps_locks(const struct volume_reconciler *s, uint64_t now_ms)
-{
-	return s->locks_ms && s->order.evict && now_ms >= s->locks_ms + RECONCILE_LOCKS_MS;
-}
-
 bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		    struct reconcile_report *ret)
 {
@@ -801,7 +802,7 @@ bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 		.keeps = s->keeps,
 		.grown = s->grown,
 	};
-	bool is_urgent;
+	bool is_current = s->is_told && !s->is_settling, is_urgent;
 
 	for (size_t i = 0; i < s->order.cut_n; i++)
 		if (is_done(s, s->order.cut[i]))
@@ -811,13 +812,17 @@ bool reconcile_tell(const struct volume_reconciler *s, uint64_t now_ms,
 			news.made[news.made_n++] = s->order.make[i];
 	/* A hanging call, for which the next look waits, may itself wait for a cut. */
 	is_urgent = news.cut_n && s->order.key && s->had_key == s->order.key;
-	if (keeps_locks(s, now_ms)) {
+	/* A power-off depends on the locks, so neither they nor their release wait for a look. */
+	if (keeps_locks(s, now_ms) || (s->has_kept_locks && !is_current)) {
 		news.access = VOLUME_NO_ACCESS;
-		news.faults |= VOLUME_KEEPS_LOCKS;
-		news.reason = MSG_VOLUME_KEEPS_LOCKS;
 		is_urgent = true;
 	}
-	if (!s->has_order || ((!s->is_told || s->is_settling) && !is_urgent))
+	if (keeps_locks(s, now_ms)) {
+		news.faults |= VOLUME_KEEPS_LOCKS;
+		/* The reason of a busy mount names the process. */
+		news.reason = news.busy ? news.reason : MSG_VOLUME_KEEPS_LOCKS;
+	}
+	if (!s->has_order || (!is_current && !is_urgent))
 		return false;
 	news.epoch = news.owned ? s->order.epoch : 0;
 	*ret = news;

@@ -67,7 +67,7 @@ enum {
 	RECONCILE_FAILOVER_MS = 60000,  /* if the order names no time */
 	RECONCILE_PORTALS_MS = 30000,   /* between two logins to missing portals */
 	RECONCILE_SYNC_USAGE_MS = 30000, /* between two TALLY */
-	RECONCILE_LOCKS_MS = 60000,     /* for a node that is cut off to release its locks */
+	RECONCILE_LOCKS_MS = 30000,     /* for a node that is cut off to release its locks */
 	RECONCILE_MAKE_MAX = 16,        /* disks that are made in turns */
 };
 
@@ -193,6 +193,7 @@ struct volume_reconciler {
 	bool has_leftover;		/* a step of an earlier agent still hangs */
 	bool has_beats;			/* clusterd-beat still has the volume open */
 	uint64_t locks_ms;		/* since when it is cut off with locks; 0: it is not */
+	bool has_kept_locks;		/* that was reported during this cut-off */
 	uint32_t asked, grown;		/* as in the news */
 	bool keeps;
 

@@ -106,12 +106,14 @@ static void say_what_frees_locks(const struct view_source *source, const Wire__V
 
 	if (!stranded_is_fenced_for(state, volume))
 		buf_printf(text, MSG_STRANDED_BY_HAND, MSG_STRANDED_LEVEL);
-	else if (was_tried_in_vain(state, node))
+	else if (stranded_was_ordered_off(node) && was_tried_in_vain(state, node))
 		buf_printf(text, MSG_STRANDED_BY_HAND, MSG_STRANDED_ONCE);
-	else if (!(node->stranded && node->stranded->op) &&
+	else if (!stranded_was_ordered_off(node) &&
 		 !stranded_may_begin(state, source->standing.ring, source->standing.clock_ms,
 				     volume, node, &why))
 		buf_printf(text, MSG_STRANDED_BY_HAND, buf_str(&why));
+	else if (!stranded_is_leaving(node))
+		buf_append_str(text, MSG_STRANDED_LOCKS_SOON);
 	else
 		say_progress(state, volume, node, text);
 }

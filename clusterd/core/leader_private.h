@@ -37,6 +37,7 @@ struct watched_node {
 	uint64_t proposed_ms;
 	uint64_t drained_ms;		/* that its drain is over was proposed last */
 	uint64_t half_dead_ms;		/* since when it should be powered off for that; 0: not */
+	uint64_t locks_ms;		/* the same for the locks that it keeps (stranded.h) */
 	uint64_t handing_op, handing_ms;	/* since when that drain waits for its vote to go */
 	uint64_t turn, turn_ms;		/* the entry of its step of maintenance, and since when */
 	uint64_t told_ms[BALANCE_TOPICS];	/* of the last such event; 0: there was none */

@@ -1562,6 +1562,17 @@ static bool can_act_closed(const struct host *host, const struct waiting *waitin
 		!host->slow_copies);
 }
 
+static bool waits_for_locks(const struct host *host, const Wire__AgentRequest *request)
+{
+	if (request->body_case != WIRE__AGENT_REQUEST__BODY_START || !request->start->n_disks ||
+	    !strstr(request->start->disks[0]->source, WORLD_LUN))
+		return false;
+	for (unsigned n = 1; n < PEERS; n++)
+		if (host->peers[n] && host->peers[n]->keeps_locks && host->peers[n]->no_volume)
+			return true;
+	return false;
+}
+
 /* A migration that is complete waits for the hand-over, a slow one before; all else can go on. */
 static bool can_act(struct host *host, const struct waiting *waiting)
 {
@@ -1573,6 +1584,8 @@ static bool can_act(struct host *host, const struct waiting *waiting)
 		return false;
 	if (!host->agent || host->closed)
 		return can_act_closed(host, waiting);
+	if (waits_for_locks(host, waiting->request))
+		return false;
 	if (waiting->request->body_case == WIRE__AGENT_REQUEST__BODY_SAVE)
 		return !host->holds_saves;
 	if (waiting->request->body_case != WIRE__AGENT_REQUEST__BODY_MIGRATE || waiting->step < 1)

@@ -14,6 +14,7 @@
 #include "clusterd/core/state/feature.h"
 #include "clusterd/core/state/record_messages.h"
 #include "clusterd/core/survive/apply_timing.h"
+#include "clusterd/core/volume/stranded.h"
 #include "clusterd/core/volume/volume.h"
 #include "messages/fence.h"
 #include "messages/survive.h"
@@ -169,7 +170,7 @@ static void begin_inquiry(const struct apply *apply, Wire__Incident *incident, b
 		return;
 	wire_set(&incident->boot, node->kernel_boot_id);
 	incident->booted_ms = node->booted_ms ?: node->since_ms;
-	incident->ordered = was_ordered;
+	incident->ordered = was_ordered || stranded_was_ordered_off(node);
 }
 
 /* is_away: the node did not fail now, but stays away after a test or was found off by a call. */

@@ -180,7 +180,9 @@ static void ask_whether_off(struct core *core, const Wire__Node *node, struct wa
 	/* A proof that has grown old since it was asked for is a reason, too. */
 	if (watched->too_old > since)
 		since = watched->too_old;
-	if (!since && (holds_up_vote(core, node) || may_be_replaced(core, node, watched, update)))
+	/* A node that was emptied and powered off is powered on only after this proof. */
+	if (!since && (holds_up_vote(core, node) || may_be_replaced(core, node, watched, update) ||
+		       (node->state == WIRE__NODE__STATE__LOST && stranded_was_ordered_off(node))))
 		since = 1;
 	if (!since || !node_may_be_fenced(node, true))
 		return;

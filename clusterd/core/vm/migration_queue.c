@@ -9,6 +9,7 @@
 #include "clusterd/core/state/record.h"
 #include "clusterd/core/vm/affinity.h"
 #include "clusterd/core/vm/migration_network.h"
+#include "clusterd/core/volume/stranded.h"
 #include "messages/vm.h"
 
 enum { LONG_MS = 10 * 60 * 1000 };
@@ -54,6 +55,9 @@ void queue_load(const struct state *state, struct queue_load *ret)
 			ret->restarting |= vm_phase_bit(vm->owner);
 		}
 	}
+	/* These restarts wait for a power-off, which waits for migrations. */
+	if (ret->restarting && stranded_holds_up_starts(state))
+		ret->restarting = 0;
 }
 
 uint32_t queue_at_once(const struct state *state, uint32_t from, uint32_t to)

@@ -14,7 +14,7 @@
  * begins it when its turn comes: the one with the least memory first, so that as many as possible
  * are soon over; but one that has waited for ten minutes goes before those that were asked for
  * later, and the VMs of a together= group go right after each other. None goes to a node while VMs
- * are restarted there after a failure.
+ * are restarted there after a failure, unless those wait for the locks of a stranded node.
  *
  * A migration begins with seconds in which nothing is copied: the destination's QEMU is started and
  * asked what it can do. So the next one from a node begins when the last one's copy is about to

@@ -58,15 +58,31 @@ static void watch_losses(struct core *core, const Wire__Volume *volume, struct u
 	}
 }
 
-/* The node's agent has waited already. */
-static void watch_locks(struct core *core, const Wire__Volume *volume, struct update *update)
+static const Wire__Volume *volume_locked_by(struct core *core, const Wire__Node *node,
+					    struct update *update)
 {
-	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
-		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
+	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
+		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (!node->stranded && is_alone_without(core, volume, node, update))
-			propose_stranded(core, node, volume->id, 0, update);
+		if (volume->wwid[0] && is_alone_without(core, volume, node, update))
+			return volume;
 	}
+	return NULL;
+}
+
+static void watch_locks(struct core *core, const Wire__Node *node, struct update *update)
+{
+	const Wire__Volume *volume =
+		stranded_is_leaving(node) ? NULL : volume_locked_by(core, node, update);
+	uint64_t *since_ms = &core->leader->nodes[node->id].locks_ms;
+
+	if (!volume)
+		*since_ms = 0;
+	else if (!*since_ms)
+		*since_ms = core->now_ms;
+	/* The record of an earlier boot, for an NFS volume that it still lacks, ends first. */
+	if (volume && leader_lasted(core, *since_ms, STRANDED_LOCKS_MS, update))
+		propose_stranded(core, node, node->stranded ? 0 : volume->id, 0, update);
 }
 
 static uint64_t bystander_targets(const struct core *core, const Wire__Vm *vm, struct buf *who)
@@ -141,14 +157,13 @@ void leader_stranded(struct core *core, struct update *update)
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_VOLUME); i++) {
 		const Wire__Volume *volume = state_at(core->state, WIRE__TABLE__TABLE_VOLUME, i);
 
-		if (volume->wwid[0])
-			watch_locks(core, volume, update);
-		else
+		if (!volume->wwid[0])
 			watch_losses(core, volume, update);
 	}
 	for (size_t i = 0; i < state_count(core->state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *node = state_at(core->state, WIRE__TABLE__TABLE_NODE, i);
 
+		watch_locks(core, node, update);
 		if (node->stranded)
 			lead_stranded_node(core, node, update);
 	}
@@ -162,4 +177,6 @@ void leader_stranded_forget(struct core *core)
 		if (!volume->wwid[0])
 			free(idmap_remove(&core->leader->volumes, volume->id));
 	}
+	for (size_t i = 0; i < ARRAY_SIZE(core->leader->nodes); i++)
+		core->leader->nodes[i].locks_ms = 0;
 }

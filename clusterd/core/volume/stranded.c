@@ -77,14 +77,19 @@ static bool is_yet_to_go(const Wire__Node *node)
 	return stranded_is_leaving(node) && node->state == WIRE__NODE__STATE__UP;
 }
 
-/* A node that was powered off for its locks says nothing about an NFS server. */
-static bool was_stranded_before(const struct state *state, const Wire__Node *node)
+static bool is_stranded_for_locks(const struct state *state, const Wire__Node *node)
 {
 	const Wire__Volume *volume =
 		node->stranded ? state_get(state, WIRE__TABLE__TABLE_VOLUME, node->stranded->volume)
 			       : NULL;
 
-	return volume && volume->wwid[0] ? is_yet_to_go(node) : node->stranded != NULL;
+	return volume && volume->wwid[0];
+}
+
+/* A node that was powered off for its locks says nothing about an NFS server. */
+static bool was_stranded_before(const struct state *state, const Wire__Node *node)
+{
+	return is_stranded_for_locks(state, node) ? is_yet_to_go(node) : node->stranded != NULL;
 }
 
 /* A node that is off, or was shut down, says nothing about the storage, and is not in the way. */
@@ -118,24 +123,33 @@ static bool others_write(const struct state *state, uint64_t ring, const Wire__V
 	return writers;
 }
 
-/* Each node that keeps locks must go, but one after the other, so that each sees the quorum. */
+/*
+ * Each node that keeps locks must go, but one after the other, so that each sees the quorum. While
+ * DLM waits for a missing node to be cut off, no node can release its locks.
+ */
 static bool others_need_locks(const struct state *state, uint64_t ring, const Wire__Volume *volume,
 			      const Wire__Node *node, struct buf *why)
 {
-	size_t users = 0;
+	size_t users = 0, before = why->len;
 
 	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
 		const Wire__Node *other = state_at(state, WIRE__TABLE__TABLE_NODE, i);
 		const Wire__VolumeMember *member = volume_member(volume, (uint32_t)other->id);
+		bool is_here = ring & vm_phase_bit((uint32_t)other->id);
+		bool is_user = member && !member->let_go &&
+			       (member->right == WIRE__VOLUME_MEMBER__RIGHT__ADMITTED ||
+				member->right == WIRE__VOLUME_MEMBER__RIGHT__CUTTING);
 
-		if (other->id == node->id || !(ring & vm_phase_bit((uint32_t)other->id)))
+		if (other->id == node->id)
 			continue;
-		if (is_yet_to_go(other)) {
+		if (is_yet_to_go(other))
 			buf_printf(why, MSG_STRANDED_OTHER_FENCED, other->name);
+		else if (is_user && (other->state == WIRE__NODE__STATE__LOST ||
+				     (other->state == WIRE__NODE__STATE__UP && !is_here)))
+			buf_printf(why, MSG_STRANDED_OTHER_MISSING, other->name);
+		if (why->len > before)
 			return false;
-		}
-		users += member && member->right == WIRE__VOLUME_MEMBER__RIGHT__ADMITTED &&
-			 !member->let_go;
+		users += is_user && is_here;
 	}
 	if (!users)
 		buf_append_str(why, MSG_STRANDED_NO_OTHER);
@@ -253,6 +267,22 @@ bool stranded_is_ripe(const struct state *state, uint64_t ring, const Wire__Node
 bool stranded_is_leaving(const Wire__Node *node)
 {
 	return node->stranded && node->stranded->incarnation == node->incarnation;
+}
+
+bool stranded_was_ordered_off(const Wire__Node *node)
+{
+	return stranded_is_leaving(node) && node->stranded->op;
+}
+
+bool stranded_holds_up_starts(const struct state *state)
+{
+	for (size_t i = 0; i < state_count(state, WIRE__TABLE__TABLE_NODE); i++) {
+		const Wire__Node *node = state_at(state, WIRE__TABLE__TABLE_NODE, i);
+
+		if (is_yet_to_go(node) && is_stranded_for_locks(state, node))
+			return true;
+	}
+	return false;
 }
 
 bool stranded_owns(const struct state *state, const Wire__Operation *op)

@@ -14,8 +14,8 @@
  *
  * A LUN cuts a node off instead, but that does not take the locks of GFS2 from it. If its kernel
  * neither unmounts nor withdraws, the other nodes wait for those locks until it leaves the ring. So
- * a node that reports VOLUME_KEEPS_LOCKS is stranded, too: at once, and without a setting. That
- * record stays until the node is back without the locks.
+ * a node that reports VOLUME_KEEPS_LOCKS is stranded, too: after STRANDED_LOCKS_MS, and without a
+ * setting. That record stays until the node has no locks, as after its boot.
  */
 
 #include "base/buf.h"
@@ -26,6 +26,7 @@ struct loads;
 enum {
 	STRANDED_MS = 180000,
 	STRANDED_ON_LUN_MS = 30000,	/* a LUN cuts such a node off instead (csv/rights.h) */
+	STRANDED_LOCKS_MS = 30000,	/* an unmount may have waited for another node */
 };
 
 /*
@@ -63,6 +64,10 @@ bool stranded_is_ripe(const struct state *state, uint64_t ring, const Wire__Node
 
 /* Whether the node is about to be powered off, and so takes no VMs. */
 bool stranded_is_leaving(const Wire__Node *node);
+/* Whether its power-off was ordered, and it has not booted since. */
+bool stranded_was_ordered_off(const Wire__Node *node);
+/* Whether a node is being emptied for its locks. Starts may hang until it is off. */
+bool stranded_holds_up_starts(const struct state *state);
 /* Whether this operation is the power-off of a stranded node. */
 bool stranded_owns(const struct state *state, const Wire__Operation *op);
 

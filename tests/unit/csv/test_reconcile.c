@@ -771,8 +771,7 @@ static void test_keeps_locks(void)
 		CU_ASSERT_TRUE(news(&world).faults & VOLUME_KEEPS_LOCKS);
 		CU_ASSERT_EQUAL(news(&world).access, VOLUME_NO_ACCESS);
 		reconcile_locks(&world.steps, false, world.now_ms);
-		reconcile_tell(&world.steps, world.now_ms, &report);
-		CU_ASSERT_FALSE(report.faults & VOLUME_KEEPS_LOCKS);
+		CU_ASSERT_FALSE(news(&world).faults & VOLUME_KEEPS_LOCKS);
 	}
 }
 
