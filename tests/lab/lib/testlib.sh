@@ -397,9 +397,18 @@ all_are_on_and_up() {
 	all_up
 }
 
+# Until Corosync's token has timed out, the records say that the node is up, and its fencing is yet to come.
 power_cycle() { # NODE
+	local run
+	run=$(node_of "$1" 'd["boot_id"]')
 	lab kill "$1" || ! is_on "$1"
+	until_true "$1 is back" is_on_with_other_run "$1" "$run"
 	boot_all
+}
+is_on_with_other_run() { # NODE BOOT_ID
+	local run
+	lab start "$1"
+	run=$(node_of "$1" 'd["boot_id"]') && [[ $run != "$2" ]]
 }
 
 agents_ok() { [[ $(ctl node list --json | field 'all(n["facts"]["agent_ok"] for n in d)') == true ]]; }
